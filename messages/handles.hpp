@@ -34,7 +34,7 @@ struct replica_ops {
   std::vector<replica_op> ops;
 };
 
-/// A replica of this node, or a peer link that stands for the peer's.
+/// A storage shard of this node, or a peer link that stands for the peer's.
 using replica_actor = caf::typed_actor<
   // Checks the operations and has them done.
   caf::reacts_to<replica_ops>,

@@ -144,21 +144,14 @@ public:
     auto config = seeded(options_.shard);
     config.shard = shard;
     auto worker = workers_->of_shard(shard);
-    return shards_[shard]
-           = options_.detached_shards
-               ? sys_.spawn<caf::detached>(storage_shard, config,
-                                           workers_->context(worker), flusher_,
-                                           readers_[shard])
-               : workers_->spawn(worker, storage_shard, config, flusher_,
-                                 readers_[shard]);
-  }
-
-  replica_actor start_replica(uint32_t shard) {
-    auto config = options_.replica;
-    config.planted = options_.shard.planted;
-    config.shard = shard;
-    return servers_.replicas[shard] = workers_->spawn(
-             workers_->of_shard(shard), replica, config, shards_[shard]);
+    shards_[shard] = options_.detached_shards
+                       ? sys_.spawn<caf::detached>(storage_shard, config,
+                                                   workers_->context(worker),
+                                                   flusher_, readers_[shard])
+                       : workers_->spawn(worker, storage_shard, config,
+                                         flusher_, readers_[shard]);
+    servers_.replicas[shard] = shards_[shard];
+    return shards_[shard];
   }
 
   coordinator_actor start_coordinator(uint32_t worker) {
@@ -483,8 +476,6 @@ supervisor_config wire_node(caf::actor_system& sys,
   // The storage actors above cannot be restarted without the process.
   for (auto& child : tree.children)
     child.essential = true;
-  for (uint32_t i = 0; i < node->shards; ++i)
-    add("replica/" + std::to_string(i), &node_actors::start_replica, i);
   // Before the coordinator, because it takes no ticks.
   if (options.logins.matches)
     add("password-hasher", &node_actors::start_password_hasher);

@@ -10,7 +10,6 @@
 #include "covey/actors/cluster/peer_link.hpp"
 #include "covey/actors/cluster/slot_mover.hpp"
 #include "covey/actors/coordinator/coordinator.hpp"
-#include "covey/actors/coordinator/replica.hpp"
 #include "covey/actors/gateway/gateway.hpp"
 #include "covey/actors/linearizable/partition_host.hpp"
 #include "covey/actors/node/supervisor.hpp"
@@ -43,7 +42,6 @@ struct wiring_options {
   /// the same time.
   uint32_t key_readers = 8;
   storage_shard_config shard;
-  replica_config replica;
   coordinator_config coordinator;
   partition_host_config partitions;
   admin_config admin;

@@ -82,7 +82,7 @@ wiring_options wiring_of(const node_config& config) {
   out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_waiting_bytes = config.memory.queue_mb << 20;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
-  out.replica.max_key_bytes = config.limits.key_bytes;
+  out.shard.max_key_bytes = config.limits.key_bytes;
   out.coordinator.patience_us = micros(config.links.read_patience);
   out.shard.put_patience_us = out.coordinator.patience_us;
   out.coordinator.digest_above_bytes
@@ -171,6 +171,7 @@ wiring_options wiring_of(const node_config& config) {
   partitions.execution.request_retention_ms
     = std::max(partitions.execution.request_retention_ms,
                2 * millis(config.limits.max_timeout));
+  out.key_readers = std::max(out.key_readers, 2 * config.runtime.workers);
   out.detached_shards = config.storage.detached_shards;
   out.scaling.policy = policy_of(config.autoscale);
   out.scaling.every_ms = millis(config.autoscale.every);

@@ -34,14 +34,28 @@ public:
 
   status get(table_id table, std::string_view key,
              std::string_view& value) override {
+    return table == table_ ? get_hashed(table, with_hash(key), value)
+                           : inner_->get(table, key, value);
+  }
+  status get_hashed(table_id table, const hashed_key& key,
+                    std::string_view& value) override {
     if (recall(table, key, value))
       return status::ok;
-    auto result = inner_->get(table, key, value);
+    auto result = inner_->get_hashed(table, key, value);
     if (table == table_ && result == status::ok)
       rows_.keep(key, value);
     return result;
   }
-  bool recall(table_id table, std::string_view key,
+  std::optional<status> get_in_memory(table_id table, const hashed_key& key,
+                                      std::string_view& value) override {
+    if (recall(table, key, value))
+      return status::ok;
+    auto result = inner_->get_in_memory(table, key, value);
+    if (table == table_ && result == status::ok)
+      rows_.keep(key, value);
+    return result;
+  }
+  bool recall(table_id table, const hashed_key& key,
               std::string_view& value) override {
     auto known = table == table_ ? rows_.find(key) : std::nullopt;
     if (known)
@@ -49,6 +63,7 @@ public:
     return known.has_value();
   }
   void prefetch(table_id table, const std::vector<uint64_t>& hashes) override {
+    inner_->prefetch(table, hashes);
     if (table == table_)
       rows_.prefetch(hashes);
   }
@@ -62,7 +77,12 @@ public:
   }
   status put(table_id table, std::string_view key,
              std::string_view value) override {
-    auto result = inner_->put(table, key, value);
+    return table == table_ ? put_hashed(table, with_hash(key), value)
+                           : inner_->put(table, key, value);
+  }
+  status put_hashed(table_id table, const hashed_key& key,
+                    std::string_view value) override {
+    auto result = inner_->put_hashed(table, key, value);
     if (table == table_ && result == status::ok) {
       rows_.keep(key, value);
       wrote_ = true;

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/hash.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -58,6 +60,10 @@ struct hashed_key {
   uint64_t hash = 0;
 };
 
+inline hashed_key with_hash(std::string_view key) {
+  return {key, core::hash64(key)};
+}
+
 /// One user of the engine: used by one actor at a time, never shared.
 /// A session outlives no engine. Keys are not empty. A transaction in which a
 /// call failed must be rolled back: its commit does so, and returns the
@@ -94,7 +100,7 @@ public:
   }
   /// Like `get`, for a row in a cache in front of the table. False does not
   /// mean that the key is absent.
-  virtual bool recall(table_id, std::string_view /*key*/,
+  virtual bool recall(table_id, const hashed_key&,
                       std::string_view& /*value*/) {
     return false;
   }

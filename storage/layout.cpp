@@ -29,36 +29,9 @@ bool parse_slot_row(std::string_view row, const std::string& prefix,
 
 std::string record_key(uint32_t group, uint16_t slot, uint32_t keyspace,
                        std::string_view key) {
-  std::string result;
-  assign_record_key(result, group, slot, keyspace, key);
+  std::string result(record_prefix_bytes + key.size(), '\0');
+  write_record_key(result.data(), group, slot, keyspace, key);
   return result;
-}
-
-void assign_record_key(std::string& result, uint32_t group, uint16_t slot,
-                       uint32_t keyspace, std::string_view key) {
-  // The previous key in a reused buffer usually has the same size.
-  constexpr size_t prefix_bytes = 10;
-  result.resize(prefix_bytes + key.size());
-  auto put = [&result](size_t offset, auto big_endian) {
-    std::memcpy(&result[offset], &big_endian, sizeof(big_endian));
-  };
-  put(0, uint32_t{htobe32(group)});
-  put(4, uint16_t{htobe16(slot)});
-  put(6, uint32_t{htobe32(keyspace)});
-  key.copy(&result[prefix_bytes], key.size());
-}
-
-bool parse_record_key(std::string_view bytes, record_position& out) {
-  core::byte_reader in{bytes};
-  out.group = in.u32();
-  out.slot = in.u16();
-  out.keyspace = in.u32();
-  out.key = in.raw(in.remaining());
-  return in.ok();
-}
-
-std::string_view named_part(std::string_view record_key) {
-  return record_key.substr(6);
 }
 
 std::string slot_begin(uint32_t group, uint32_t slot) {

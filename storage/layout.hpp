@@ -3,9 +3,13 @@
 
 #pragma once
 
+#include "covey/core/base/bytes.hpp"
 #include "covey/core/base/uuid.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <endian.h>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,9 +20,22 @@ namespace covey::storage {
 /// then the user's key. A slot of a group is one contiguous range.
 std::string record_key(uint32_t group, uint16_t slot, uint32_t keyspace,
                        std::string_view key);
-/// The same, into a buffer that is reused.
-void assign_record_key(std::string& result, uint32_t group, uint16_t slot,
-                       uint32_t keyspace, std::string_view key);
+
+inline constexpr size_t record_prefix_bytes = 10;
+
+/// The same, into `record_prefix_bytes + key.size()` bytes at `buffer`.
+inline std::string_view write_record_key(char* buffer, uint32_t group,
+                                         uint16_t slot, uint32_t keyspace,
+                                         std::string_view key) {
+  auto put = [buffer](size_t offset, auto big_endian) {
+    std::memcpy(buffer + offset, &big_endian, sizeof(big_endian));
+  };
+  put(0, uint32_t{htobe32(group)});
+  put(4, uint16_t{htobe16(slot)});
+  put(6, uint32_t{htobe32(keyspace)});
+  key.copy(buffer + record_prefix_bytes, key.size());
+  return {buffer, record_prefix_bytes + key.size()};
+}
 
 struct record_position {
   uint32_t group = 0;
@@ -29,10 +46,18 @@ struct record_position {
 
 /// Splits a record key; false if it is too short to be one. `out.key` points
 /// into `bytes`.
-bool parse_record_key(std::string_view bytes, record_position& out);
+inline bool parse_record_key(std::string_view bytes, record_position& out) {
+  if (bytes.size() < record_prefix_bytes)
+    return false;
+  core::byte_reader in{bytes};
+  out = {in.u32(), in.u16(), in.u32(), bytes.substr(record_prefix_bytes)};
+  return true;
+}
 
 /// Keyspace and key of a record key: what is left without group and slot.
-std::string_view named_part(std::string_view record_key);
+inline std::string_view named_part(std::string_view record_key) {
+  return record_key.substr(6);
+}
 
 /// First key of a slot, and the first key after slot `slot` (slot 16384 is the
 /// end of the group).

@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include "covey/storage/engine.hpp"
+
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -26,13 +29,19 @@ public:
   explicit row_cache(size_t capacity, uint64_t written = 0);
 
   /// Valid until the next call that is not const.
-  std::optional<std::string_view> find(std::string_view key) const;
+  std::optional<std::string_view> find(const hashed_key& key) const;
+  std::optional<std::string_view> find(std::string_view key) const {
+    return find(with_hash(key));
+  }
   /// Starts loading the rows with these key hashes into the CPU's cache, so
   /// that their cache misses overlap.
   void prefetch(const std::vector<uint64_t>& hashes) const;
 
   /// `value` is no view of this cache.
-  void keep(std::string_view key, std::string_view value);
+  void keep(const hashed_key& key, std::string_view value);
+  void keep(std::string_view key, std::string_view value) {
+    keep(with_hash(key), value);
+  }
   void forget(std::string_view key);
   void clear();
 
@@ -41,24 +50,35 @@ private:
   /// 16 bits of its key's hash. Zero: nothing.
   using place = uint64_t;
 
-  struct row {
-    std::string_view key;
-    std::string_view value;
+  static constexpr size_t group_size = 4;
+
+  /// The places that a key can have. Never spans two cache lines.
+  struct alignas(group_size * sizeof(place)) group {
+    std::array<place, group_size> places{};
+  };
+  struct found_row {
+    /// In the key's group.
+    size_t index = 0;
+    /// Null if the key is absent.
+    char* value = nullptr;
+    size_t value_size = 0;
   };
 
-  size_t first_place(uint64_t hash) const;
-  /// Index of the place of `key`, if it is here.
-  std::optional<size_t> find_place(std::string_view key, uint64_t hash) const;
+  size_t group_of(uint64_t hash) const;
+  found_row search(const group& in, const hashed_key& key) const;
   bool is_alive(place x) const;
-  row row_at(place x) const;
+  /// Of a place that is alive, in `bytes_`.
+  size_t offset_of(place x) const;
   /// Returns where it is.
   uint64_t append(std::string_view key, std::string_view value);
 
   size_t capacity_;
   /// Memory that no row has had yet is not touched.
   std::unique_ptr<char[]> bytes_;
-  std::vector<place> places_;
+  std::vector<group> groups_;
   uint64_t next_;
+  /// The position of the first byte of the ring, in the lap of `next_`.
+  uint64_t lap_start_;
 };
 
 } // namespace covey::storage

@@ -208,7 +208,7 @@ void slot_fetcher::take(replica_answers& answers) {
   pump();
 }
 
-/// Merges the source's response through this node's own replica actor.
+/// Merges the source's response through this node's own storage shard.
 void slot_fetcher::write(page x, const replica_answer& a) {
   if (a.kind == answer_kind::page)
     note_load(x.from, a.asked, a.slowed);

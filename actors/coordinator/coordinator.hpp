@@ -6,8 +6,8 @@
 #include "covey/actors/coordinator/read_path.hpp"
 #include "covey/actors/coordinator/scan_path.hpp"
 #include "covey/actors/coordinator/update_path.hpp"
-#include "covey/actors/coordinator/waiting_room.hpp"
 #include "covey/actors/coordinator/write_path.hpp"
+#include "covey/actors/node/waiting_room.hpp"
 #include "covey/messages/loop_actor.hpp"
 
 #include <caf/stateful_actor.hpp>

@@ -145,7 +145,7 @@ void repair_session::send(core::side to, const transfer& x, replica_op op) {
   op.slot = x.slot;
   op.key = x.key;
   auto shard = core::shard_of(x.slot, cx_.node->shards);
-  // The replica actor refuses to read a former slot, or a disk in doubt. Only
+  // The storage shard refuses to read a former slot, or a disk in doubt. Only
   // this node knows that it must mark such records for the receiver.
   auto skips_replica
     = task.gives || (cx_.node->disk.lost && op.is<replica_read>());

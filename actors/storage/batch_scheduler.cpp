@@ -1,7 +1,6 @@
 #include "covey/actors/storage/batch_scheduler.hpp"
 
 #include "covey/actors/node/outbox.hpp"
-#include "covey/core/base/hash.hpp"
 
 #include <chrono>
 #include <utility>
@@ -10,18 +9,46 @@ namespace covey {
 
 namespace {
 
-/// How soon a shard that holds writes checks the pace again.
+/// How soon a shard checks again whether its waiting writes may run.
 constexpr std::chrono::microseconds pace_interval{2'000};
 
 } // namespace
 
 void batch_scheduler::enqueue(replica_ops&& ops) {
-  queued_ops_ += ops.ops.size();
-  add_to_batch(queue_, std::move(ops));
-  if (queued_ops_ >= context_.config.max_batch)
+  answer_groups rejected;
+  gate_.admit(ops, rejected);
+  if (closed_)
+    for (const auto& op : ops.ops)
+      rejected.add(ops.from, refusal(op.id, errc::shutting_down));
+  if (!rejected.empty())
+    send_answers(rejected);
+  if (closed_ || ops.ops.empty())
+    return;
+  arrivals_.add(std::move(ops));
+  if (arrivals_.is_full())
     run_batch();
-  else
+  else if (arrivals_.has_reads() || !writes_wait())
     run_batch_when_idle();
+  else
+    schedule_next_batch();
+}
+
+void batch_scheduler::run_arrivals() {
+  arrivals_.hurry();
+  run_batch();
+}
+
+void batch_scheduler::view_changed() {
+  for (auto& ops : gate_.view_changed())
+    enqueue(std::move(ops));
+}
+
+bool batch_scheduler::writes_wait() const {
+  // Behind a slow disk, a put must still reach the other replicas.
+  auto since_us = durability_.oldest_flush_us();
+  return since_us != 0 && arrivals_.writes_can_wait()
+         && context_.node->wall_us() - since_us
+              < context_.config.max_flush_wait_us;
 }
 
 void batch_scheduler::run_batch_when_idle() {
@@ -30,88 +57,84 @@ void batch_scheduler::run_batch_when_idle() {
   });
 }
 
-void batch_scheduler::run_batch(std::vector<shard_request> writes) {
-  if (queue_.empty() && reads_.empty() && writes.empty() && held_.empty()
-      && backlog_.empty() && !parked_.has_fetched())
+void batch_scheduler::run_batch() {
+  open_batch batch;
+  execute(batch);
+  send_answers(batch.ready);
+  schedule_next_batch();
+}
+
+void batch_scheduler::execute(open_batch& batch) {
+  auto takes_writes = arrivals_.has_writes() && !writes_wait();
+  if (!takes_writes && !arrivals_.has_reads() && reads_.empty()
+      && batch.writes.empty() && held_.empty() && backlog_.empty()
+      && !parked_.has_fetched())
     return;
   ++context_.node->worker.counters.batches;
-  open_batch batch;
-  batch.writes
-    = writes.empty() ? spare_batch<shard_request>() : std::move(writes);
   auto& ready = batch.ready;
   update_pace();
   continue_backlog(ready);
   add_released(batch);
-  for (auto& ops : queue_) {
-    prefetch(ops.ops);
-    for (auto& op : ops.ops)
-      admit(ops.from, op, batch);
-    recycle(ops.ops);
+  if (takes_writes || !batch.writes.empty()) {
+    auto writes = arrivals_.take_writes();
+    prefetch(writes);
+    for (auto& at : writes)
+      admit_write(at, batch);
+    recycle(writes);
+    write(batch.writes, ready);
   }
-  recycle(queue_);
-  queued_ops_ = 0;
-  write(batch.writes, ready);
   recycle(batch.writes);
-  if (closed_)
-    reads_.reject_all(errc::shutting_down, ready);
   // Reads run after the commit, so they never see a write that is rolled back.
-  reads_.serve(ready);
+  read(ready);
+  arrivals_.release();
   start_disk_reads(ready);
-  send_answers(ready);
   durability_.request_flush(transaction_.sequence());
-  schedule_next_batch();
 }
 
-void batch_scheduler::prefetch(const std::vector<replica_op>& ops) {
-  if (ops.size() < 2 || closed_)
+void batch_scheduler::prefetch(const std::vector<located_op>& ops) {
+  if (ops.size() < 2)
     return;
   auto hashes = spare_batch<uint64_t>();
-  for (const auto& op : ops)
-    if (context_.view->find_keyspace(op.keyspace) != nullptr)
-      hashes.push_back(
-        core::hash64(locate(*context_.view, op, key_buffer_).key));
+  for (const auto& at : ops)
+    hashes.push_back(at.key.hash);
   transaction_.session().prefetch(context_.config.shard, hashes);
   recycle(hashes);
 }
 
 void batch_scheduler::add_released(open_batch& batch) {
-  std::vector<shard_request> stopped;
-  for (auto& request : parked_.release(batch.ready))
-    if (held_.stopped() && is_write(request.op))
-      stopped.push_back(std::move(request));
-    else
-      add(std::move(request), batch);
-  held_.hold_again(std::move(stopped), batch.ready);
-  while (auto request = held_.release(batch.ready))
-    if (!parked_.park(request->from, request->op, batch.ready))
-      add(std::move(*request), batch);
-}
-
-void batch_scheduler::admit(const replica_asker_actor& from, replica_op& op,
-                            open_batch& batch) {
-  auto& ready = batch.ready;
-  auto waits = [&] {
-    return (is_write(op) && held_.hold(from, op, ready))
-           || (!op.is<replica_scan>() && parked_.park(from, op, ready));
-  };
-  if (closed_)
-    ready.add(from, refusal(op.id, errc::shutting_down));
-  else if (readers_.ranges && op.is<replica_scan>())
-    scans_.push({from, std::move(op)}, ready);
-  else if (!waits())
-    add({from, std::move(op)}, batch);
-}
-
-void batch_scheduler::add(shard_request&& request, open_batch& batch) {
-  if (!is_write(request.op)) {
-    reads_.push(std::move(request));
-    return;
+  if (parked_.has_fetched()) {
+    std::vector<shard_request> stopped;
+    for (auto& request : parked_.release(batch.ready))
+      if (!is_write(request.op))
+        reads_.push(std::move(request));
+      else if (held_.stopped())
+        stopped.push_back(std::move(request));
+      else
+        add_write(arrivals_.keep(std::move(request)), batch);
+    held_.hold_again(std::move(stopped), batch.ready);
   }
-  batch.bytes += request.op.payload().size();
-  if (request.op.is<round_step>())
-    rounds_.submit(std::move(request), batch.writes, batch.ready);
-  else
-    add_to_batch(batch.writes, std::move(request));
+  while (auto request = held_.release(batch.ready))
+    if (auto at = arrivals_.keep(std::move(*request));
+        !parked_.park(at, batch.ready))
+      add_write(at, batch);
+}
+
+void batch_scheduler::admit_write(located_op& at, open_batch& batch) {
+  if (!held_.hold(at.from, at.op, batch.ready)
+      && !parked_.park(at, batch.ready))
+    add_write(at, batch);
+}
+
+void batch_scheduler::add_write(const located_op& at, open_batch& batch) {
+  batch.bytes += at.op.payload().size();
+  if (at.op.is<round_step>()) {
+    std::vector<shard_request> runnable;
+    rounds_.submit(at.take(), runnable, batch.ready);
+    for (auto& request : runnable)
+      add_to_batch(batch.writes, arrivals_.keep(std::move(request)));
+  } else {
+    add_to_batch(batch.writes, at);
+  }
   // A transaction must fit into the engine's cache.
   if (batch.bytes >= context_.config.max_batch_bytes) {
     write(batch.writes, batch.ready);
@@ -120,19 +143,41 @@ void batch_scheduler::add(shard_request&& request, open_batch& batch) {
   }
 }
 
-void batch_scheduler::write(std::vector<shard_request>& writes,
+void batch_scheduler::read(answer_groups& ready) {
+  if (closed_)
+    reads_.reject_all(errc::shutting_down, ready);
+  reads_.begin_turn(ready);
+  auto reads = arrivals_.take_reads();
+  prefetch(reads);
+  for (auto& at : reads) {
+    auto is_scan = at.op.is<replica_scan>();
+    if (is_scan && readers_.ranges)
+      scans_.push(at.take(), ready);
+    else if (is_scan || !parked_.park(at, ready))
+      reads_.serve(at, ready);
+  }
+  recycle(reads);
+}
+
+void batch_scheduler::write(std::vector<located_op>& writes,
                             answer_groups& ready) {
+  std::vector<shard_request> unwritten;
   if (backlog_.empty())
-    writer_.write_batch(writes, ready);
-  backlog_.append(writes, ready);
+    unwritten = writer_.write_batch(writes, ready);
+  else
+    for (const auto& at : writes)
+      unwritten.push_back(at.take());
+  writes.clear();
+  backlog_.append(unwritten, ready);
 }
 
 void batch_scheduler::continue_backlog(answer_groups& ready) {
   if (backlog_.empty() || held_.stopped())
     return;
-  auto writes = backlog_.take(ready);
-  writer_.write_batch(writes, ready);
-  backlog_.put_back(std::move(writes), ready);
+  std::vector<located_op> writes;
+  for (auto& request : backlog_.take(ready))
+    writes.push_back(arrivals_.keep(std::move(request)));
+  backlog_.put_back(writer_.write_batch(writes, ready), ready);
   update_pace();
 }
 
@@ -179,7 +224,8 @@ void batch_scheduler::schedule_next_batch() {
     // The delay lets other actors on this thread run first.
     self_->delayed_send(self_, std::chrono::microseconds{1}, go_atom::value);
   }
-  if (held_.empty() && (backlog_.empty() || can_write))
+  if (held_.empty() && !arrivals_.has_writes()
+      && (backlog_.empty() || can_write))
     return;
   // Does not set `armed_`, which would make reads wait for this message.
   if (auto now_us = context_.node->wall_us(); now_us >= pace_check_us_) {
@@ -205,26 +251,42 @@ void batch_scheduler::resume() {
 }
 
 void batch_scheduler::flushed(uint64_t sequence) {
-  answer_groups ready;
-  durability_.flushed(sequence, ready);
-  send_answers(ready);
+  arrivals_.hurry();
+  // The new commit comes first. Its coordinator then runs before the links, and
+  // each link sends the new records and the acknowledgements together.
+  auto commits = arrivals_.has_writes() && self_->mailbox().empty();
+  open_batch batch;
+  if (commits)
+    execute(batch);
+  durability_.flushed(sequence, batch.ready);
+  send_answers(batch.ready);
+  if (commits)
+    schedule_next_batch();
+  else if (arrivals_.has_writes())
+    run_batch_when_idle();
 }
 
 void batch_scheduler::tick() {
   writer_.gate().tick();
   if (closed_)
     return;
-  answer_groups ready;
+  open_batch batch;
+  auto& ready = batch.ready;
   held_.prune(ready);
   backlog_.prune(ready);
   parked_.prune(ready);
   scans_.prune(ready);
-  if (auto prepares = rounds_.expire();
-      !prepares.empty() || !held_.empty() || !backlog_.empty())
-    run_batch(std::move(prepares));
+  for (auto& prepare : rounds_.expire())
+    batch.writes.push_back(arrivals_.keep(std::move(prepare)));
+  auto has_writes = !batch.writes.empty() || !held_.empty() || !backlog_.empty()
+                    || arrivals_.has_writes();
+  if (has_writes)
+    execute(batch);
   // A scan may have been waiting for a write that has just expired.
   start_disk_reads(ready);
   send_answers(ready);
+  if (has_writes)
+    schedule_next_batch();
 }
 
 bool batch_scheduler::admits_background(uint64_t rows, uint64_t bytes) {
@@ -234,7 +296,7 @@ bool batch_scheduler::admits_background(uint64_t rows, uint64_t bytes) {
 }
 
 void batch_scheduler::close() {
-  run_batch();
+  run_arrivals();
   answer_groups ready;
   held_.close(ready);
   backlog_.close(ready);

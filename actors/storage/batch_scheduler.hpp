@@ -4,6 +4,8 @@
 
 #include "covey/actors/storage/batch_writer.hpp"
 #include "covey/actors/storage/held_writes.hpp"
+#include "covey/actors/storage/intake/arrivals.hpp"
+#include "covey/actors/storage/intake/replica_gate.hpp"
 #include "covey/actors/storage/parked_requests.hpp"
 #include "covey/actors/storage/read_queue.hpp"
 #include "covey/actors/storage/round_scheduler.hpp"
@@ -35,6 +37,11 @@ public:
       writer_(x.writer) {}
 
   void enqueue(replica_ops&& ops);
+  /// Runs the operations that have arrived. Call before the view changes,
+  /// because they were checked against the current one.
+  void run_arrivals();
+  /// Enqueues the operations that were waiting for a new epoch.
+  void view_changed();
   /// Handles a `go` message, which the scheduler sends to its own actor.
   void resume();
   void flushed(uint64_t sequence);
@@ -52,23 +59,28 @@ public:
 private:
   /// The operations of one turn, on their way to a transaction.
   struct open_batch {
-    std::vector<shard_request> writes;
+    std::vector<located_op> writes;
     size_t bytes = 0;
     answer_groups ready;
   };
 
+  /// Whether the writes that have arrived are left for the batch that follows
+  /// the running flush. Their own flush could not start earlier.
+  bool writes_wait() const;
   void run_batch_when_idle();
-  /// Runs `writes`, the operations whose wait is over and those that have just
-  /// arrived, and sends the responses.
-  void run_batch(std::vector<shard_request> writes = {});
+  void run_batch();
+  /// Runs `batch.writes`, the operations whose wait is over and those that have
+  /// arrived. The caller sends the responses.
+  void execute(open_batch& batch);
   void add_released(open_batch& batch);
-  void prefetch(const std::vector<replica_op>& ops);
-  /// Adds an operation to `batch` unless it has to wait.
-  void admit(const replica_asker_actor& from, replica_op& op,
-             open_batch& batch);
-  void add(shard_request&& request, open_batch& batch);
+  void prefetch(const std::vector<located_op>& ops);
+  /// Adds a write to `batch` unless it has to wait.
+  void admit_write(located_op& at, open_batch& batch);
+  void add_write(const located_op& at, open_batch& batch);
+  /// Serves the reads and scans that have arrived, unless they have to wait.
+  void read(answer_groups& ready);
   /// Runs `writes` behind those in the backlog, and leaves the vector empty.
-  void write(std::vector<shard_request>& writes, answer_groups& ready);
+  void write(std::vector<located_op>& writes, answer_groups& ready);
   /// Runs one transaction of the backlog.
   void continue_backlog(answer_groups& ready);
   /// Gives parked keys and the next scan to idle readers.
@@ -85,20 +97,19 @@ private:
   durability_queue& durability_;
   read_queue& reads_;
   batch_writer& writer_;
+  replica_gate gate_{context_};
+  arrivals arrivals_{context_};
   round_scheduler rounds_{context_};
   held_writes held_{context_};
   write_backlog backlog_{context_};
   parked_requests parked_{context_, transaction_.session(),
                           readers_.keys.size()};
   scan_queue scans_{context_, reads_, parked_};
-  std::vector<replica_ops> queue_;
-  size_t queued_ops_ = 0;
   /// A `go` message to this actor is in flight.
   bool armed_ = false;
-  /// When the next `go` message for held writes is due.
+  /// When the next `go` message for waiting writes is due.
   uint64_t pace_check_us_ = 0;
   bool closed_ = false;
-  std::string key_buffer_;
 };
 
 } // namespace covey

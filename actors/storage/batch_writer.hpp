@@ -31,8 +31,9 @@ public:
 
   /// Adds responses to `ready`, or to the durability queue if they must wait
   /// for a flush. Stops once the records exceed their requests by
-  /// `max_batch_bytes`, and leaves the writes that have not run in `batch`.
-  void write_batch(std::vector<shard_request>& batch, answer_groups& ready);
+  /// `max_batch_bytes`, and returns the writes that have not run.
+  std::vector<shard_request> write_batch(std::vector<located_op>& batch,
+                                         answer_groups& ready);
 
   hint_keeper& hints() {
     return hints_;
@@ -45,8 +46,17 @@ public:
   }
 
 private:
-  storage::status write_one(const replica_op& op, uint64_t now_us,
+  struct open_writes;
+
+  /// The body of the transaction.
+  storage::status write_all(std::vector<located_op>& batch, open_writes& open);
+  storage::status write_one(const located_op& at, uint64_t now_us,
                             write_outcome& out);
+  /// Keeps the responses to a write until its transaction has ended.
+  void keep(const located_op& at, write_outcome& out, open_writes& open) const;
+  /// `has_commit` is false if the transaction has changed nothing.
+  void respond(const std::vector<located_op>& batch, open_writes& open,
+               bool has_commit, answer_groups& ready);
 
   const shard_context& context_;
   shard_transaction& transaction_;
@@ -57,7 +67,6 @@ private:
   local_writer local_;
   replica_writer replicated_;
   write_gate gate_;
-  std::string key_buffer_;
 };
 
 } // namespace covey

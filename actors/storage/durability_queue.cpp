@@ -9,11 +9,32 @@ durability_queue::durability_queue(const shard_context& context,
                                    uint64_t on_disk, flush_sender send_flush)
   : context_(context), send_flush_(std::move(send_flush)), flushed_(on_disk) {}
 
-void durability_queue::written(uint64_t sequence, uint64_t key_hash,
-                               size_t bytes) {
-  last_commit_[key_hash] = sequence;
-  writes_.push_back({sequence, key_hash, bytes});
+durability_queue::unflushed_write&
+durability_queue::add_write(uint64_t sequence, uint64_t key_hash,
+                            size_t bytes) {
+  if (writes_.size() - indexed_ >= max_unindexed)
+    index_writes();
   unflushed_bytes_ += bytes;
+  auto& result = writes_.emplace_back();
+  result.sequence = sequence;
+  result.key_hash = key_hash;
+  result.bytes = bytes;
+  return result;
+}
+
+[[gnu::flatten]] void durability_queue::acknowledge(uint64_t sequence,
+                                                    const located_op& at,
+                                                    size_t bytes,
+                                                    bool contested) {
+  auto& write = add_write(sequence, at.key.hash, bytes);
+  write.to = at.from;
+  write.id = at.op.id;
+  write.contested = contested;
+}
+
+void durability_queue::index_writes() {
+  for (; indexed_ < writes_.size(); ++indexed_)
+    last_commit_[writes_[indexed_].key_hash] = writes_[indexed_].sequence;
 }
 
 void durability_queue::request_flush(uint64_t sequence) {
@@ -25,14 +46,15 @@ void durability_queue::request_flush(uint64_t sequence) {
   send_flush_(sequence);
 }
 
-void durability_queue::respond(uint64_t key_hash, const shard_request& request,
-                               replica_answer&& answer, answer_groups& ready) {
-  const auto* commit = last_commit_.find(key_hash);
+replica_answer& durability_queue::respond(const located_op& at,
+                                          answer_groups& ready) {
+  if (indexed_ < writes_.size())
+    index_writes();
+  const auto* commit = last_commit_.find(at.key.hash);
   if (commit == nullptr)
-    ready.add(request.from, std::move(answer));
-  else
-    responses_.push_back(
-      {*commit, request.op.deadline_us, request.from, std::move(answer)});
+    return ready.emplace(at.from);
+  responses_.push_back({*commit, at.op.deadline_us, at.from, {}});
+  return responses_.back().answer;
 }
 
 void durability_queue::after_flush(uint64_t sequence,
@@ -49,17 +71,30 @@ void durability_queue::flushed(uint64_t sequence, answer_groups& ready) {
     callbacks_.front().call();
     callbacks_.pop_front();
   }
-  while (!writes_.empty() && writes_.front().sequence <= sequence) {
-    auto write = writes_.pop_front();
-    const auto* commit = last_commit_.find(write.key_hash);
-    if (commit != nullptr && *commit <= sequence)
-      last_commit_.erase(write.key_hash);
-    unflushed_bytes_ -= write.bytes;
-  }
+  release_writes(sequence, ready);
   while (!flushes_.empty() && flushes_.front().sequence <= sequence)
     flushes_.pop_front();
   publish_oldest_flush();
   release_responses(sequence, ready);
+}
+
+void durability_queue::release_writes(uint64_t sequence, answer_groups& ready) {
+  while (!writes_.empty() && writes_.front().sequence <= sequence) {
+    auto write = writes_.pop_front();
+    unflushed_bytes_ -= write.bytes;
+    if (write.to) {
+      auto& answer = ready.emplace(write.to);
+      answer.id = write.id;
+      answer.kind = answer_kind::durable;
+      answer.contested = write.contested;
+    }
+    if (indexed_ == 0)
+      continue;
+    --indexed_;
+    const auto* commit = last_commit_.find(write.key_hash);
+    if (commit != nullptr && *commit <= sequence)
+      last_commit_.erase(write.key_hash);
+  }
 }
 
 void durability_queue::release_responses(uint64_t sequence,

@@ -29,13 +29,18 @@ public:
                    flush_sender send_flush);
 
   /// Records that the commit `sequence` wrote `bytes` to a key.
-  void written(uint64_t sequence, uint64_t key_hash, size_t bytes);
+  void written(uint64_t sequence, uint64_t key_hash, size_t bytes) {
+    add_write(sequence, key_hash, bytes);
+  }
+  /// Like `written`, and acknowledges the write once the commit is on disk.
+  void acknowledge(uint64_t sequence, const located_op& at, size_t bytes,
+                   bool contested);
   /// Requests a flush, unless an earlier request covers `sequence`.
   void request_flush(uint64_t sequence);
-  /// Adds `answer` to `ready` if the key's last commit is on disk, and holds it
-  /// until then otherwise.
-  void respond(uint64_t key_hash, const shard_request& request,
-               replica_answer&& answer, answer_groups& ready);
+  /// Adds a default response for the caller to fill in at once. It is in
+  /// `ready` if the key's last commit is on disk, and held until then
+  /// otherwise.
+  replica_answer& respond(const located_op& at, answer_groups& ready);
   /// Calls `callback` once `sequence` is on disk, which may be immediately.
   /// Sequence numbers must not decrease between calls.
   void after_flush(uint64_t sequence, std::function<void()> callback);
@@ -73,11 +78,22 @@ private:
     uint64_t requested_us;
   };
   struct unflushed_write {
-    uint64_t sequence;
-    uint64_t key_hash;
-    size_t bytes;
+    uint64_t sequence = 0;
+    uint64_t key_hash = 0;
+    size_t bytes = 0;
+    /// The acknowledgement, unless `to` is null.
+    replica_asker_actor to;
+    uint64_t id = 0;
+    bool contested = false;
   };
 
+  /// Limits the work that one lookup in `last_commit_` can cause.
+  static constexpr size_t max_unindexed = 4096;
+
+  unflushed_write& add_write(uint64_t sequence, uint64_t key_hash,
+                             size_t bytes);
+  void index_writes();
+  void release_writes(uint64_t sequence, answer_groups& ready);
   void release_responses(uint64_t sequence, answer_groups& ready);
   void publish_oldest_flush() const;
 
@@ -88,8 +104,10 @@ private:
   uint64_t unflushed_bytes_ = 0;
   std::deque<pending_flush> flushes_;
   core::ring_queue<unflushed_write> writes_;
-  /// The last unflushed commit of each key, by key hash.
+  /// The last commit of each key among the first `indexed_` writes, by key
+  /// hash. Writes are indexed on demand, because few are read before the flush.
   core::flat_table<uint64_t> last_commit_;
+  size_t indexed_ = 0;
   std::vector<held_response> responses_;
   std::deque<held_callback> callbacks_;
 };

@@ -9,15 +9,11 @@ held_writes::held_writes(const shard_context& context)
     ledger_(context, context.node->worker.counters.held_writes,
             context.node->worker.counters.held_write_us) {}
 
-bool held_writes::hold(const replica_asker_actor& from, replica_op& op,
-                       answer_groups& ready) {
-  if (queue_.empty()) {
-    if (!pacer_.is_limited())
-      return false;
-    if (pacer_.may_write(context_.node->wall_us())) {
-      pacer_.charge(1, data_bytes(op));
-      return false;
-    }
+bool held_writes::hold_if_too_fast(const replica_asker_actor& from,
+                                   replica_op& op, answer_groups& ready) {
+  if (queue_.empty() && pacer_.may_write(context_.node->wall_us())) {
+    pacer_.charge(1, data_bytes(op));
+    return false;
   }
   if (auto waiting = ledger_.enter({from, std::move(op)}, ready))
     queue_.push_back(std::move(*waiting));

@@ -30,7 +30,10 @@ public:
 
   /// False if the write may run now. Otherwise takes or rejects it.
   bool hold(const replica_asker_actor& from, replica_op& op,
-            answer_groups& ready);
+            answer_groups& ready) {
+    return (!queue_.empty() || pacer_.is_limited())
+           && hold_if_too_fast(from, op, ready);
+  }
   /// Takes back writes that were released but cannot run because of a stop.
   /// They keep their order, ahead of all others.
   void hold_again(std::vector<shard_request> writes, answer_groups& ready);
@@ -54,6 +57,9 @@ public:
   }
 
 private:
+  bool hold_if_too_fast(const replica_asker_actor& from, replica_op& op,
+                        answer_groups& ready);
+
   const shard_context& context_;
   wait_ledger ledger_;
   core::write_pacer pacer_;

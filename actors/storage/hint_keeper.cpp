@@ -26,8 +26,6 @@ status hint_keeper::store(const located_op& at, const replica_hint& body,
       return out.reject(malformed_record(at.op.id));
     peers_.observe(incoming->seen);
   }
-  out.durable.id = at.op.id;
-  out.durable.kind = answer_kind::durable;
   if (is_planted(context_.config.planted, planted_bug::drop_hint))
     return status::ok;
   hint_table::outcome kept{};
@@ -35,14 +33,11 @@ status hint_keeper::store(const located_op& at, const replica_hint& body,
     = hints_.keep(transaction_.session(), hint_key_for(at, body.hint_for),
                   record, at.keyspace.policy, transaction_.advance(), kept);
   if (kept == hint_table::outcome::no_room && !record.empty())
-    out.durable = limit_error(at.op.id);
+    out.response = limit_error(at.op.id);
   return result;
 }
 
-status hint_keeper::mark(const located_op& at, const replica_mark& body,
-                         write_outcome& out) {
-  out.durable.id = at.op.id;
-  out.durable.kind = answer_kind::durable;
+status hint_keeper::mark(const located_op& at, const replica_mark& body) {
   transaction_.advance();
   return hints_.mark(transaction_.session(), hint_key_for(at, body.hint_for));
 }
@@ -107,9 +102,9 @@ std::optional<std::string> hint_keeper::merge_with_stored(const hint_row& row) {
   if (keyspace == nullptr)
     return row.record;
   std::string_view bytes;
-  auto found = records_.find(
-    storage::record_key(keyspace->group, row.slot, row.keyspace, row.key),
-    bytes);
+  auto key
+    = storage::record_key(keyspace->group, row.slot, row.keyspace, row.key);
+  auto found = records_.find(storage::with_hash(key), bytes);
   if (found == status::not_found)
     return row.record;
   if (found != status::ok)

@@ -26,8 +26,7 @@ public:
 
   storage::status store(const located_op& at, const replica_hint& body,
                         write_outcome& out);
-  storage::status mark(const located_op& at, const replica_mark& body,
-                       write_outcome& out);
+  storage::status mark(const located_op& at, const replica_mark& body);
   /// Stores a hint for each absent replica that refers to the local record.
   storage::status store_for_absent(const located_op& at,
                                    const local_write& body);

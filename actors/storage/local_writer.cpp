@@ -75,6 +75,12 @@ errc code_of_refusal(core::merge_refusal x) {
                                                    : errc::bad_message;
 }
 
+void acknowledge_with(core::shared_bytes&& record, write_outcome& out) {
+  out.committed.is_set = true;
+  out.record_bytes = record.size();
+  out.committed.bytes = std::move(record);
+}
+
 } // namespace
 
 /// A put and its timing relative to the stored record.
@@ -103,7 +109,9 @@ struct local_writer::put_attempt {
     // Other replicas may drop a late attempt as a duplicate. If it had replaced
     // the newer values, the key would be left with none.
     auto replaces_all = body.replaces && follows_stored;
-    result = body.seen;
+    result.clear();
+    if (!body.seen.empty())
+      result = body.seen;
     for (const auto& sibling : record.siblings)
       if ((replaces_all
            || core::is_dead(sibling, now_ms, at.keyspace.emptied_us)
@@ -118,7 +126,7 @@ status local_writer::put(const located_op& at, const replica_put& body,
   auto id = at.op.id;
   auto& base = scratch_.base;
   auto found = body.parked ? hints_.load_parked(at, body, base)
-                           : records_.load(at.key, base);
+                           : records_.load(at, base);
   if (found != status::ok)
     return found;
   if (!base.record)
@@ -135,7 +143,8 @@ status local_writer::put(const located_op& at, const replica_put& body,
   auto is_late
     = body.repeated || attempt.age_us() >= context_.config.put_patience_us;
   auto history_complete = !is_late || would_remember(attempt, record);
-  core::learn(record, body.seen_requests);
+  if (!body.seen_requests.empty())
+    core::learn(record, body.seen_requests);
   auto earlier = find_execution(attempt, record);
   if (attempt.keeps_siblings())
     metadata_.history.requests().remind(record, body.seen);
@@ -143,7 +152,7 @@ status local_writer::put(const located_op& at, const replica_put& body,
     out.committed.dot = earlier->id;
     out.committed.stamp = earlier->stamp;
     out.committed.executed = true;
-    acknowledge(id, std::move(base.bytes), out);
+    acknowledge_with(std::move(base.bytes), out);
     return body.parked ? status::ok : hints_.store_for_absent(at, body);
   }
   // Executing the put again could bring back a replaced value.
@@ -196,7 +205,7 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   const auto& at = attempt.at;
   const auto& body = attempt.body;
   auto& record = *base.record;
-  auto now_ms = context_.expiry_clock_ms();
+  auto now_ms = core::next_expiry(record) ? context_.expiry_clock_ms() : 0;
   auto& change = scratch_.change;
   // Expired siblings are replaced only once they have expired on every clock.
   attempt.find_replaced(
@@ -221,39 +230,45 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   fresh.tombstone = body.tombstone;
   fresh.value = body.value.view();
   out.committed.contested
-    = fresh.stamp < metadata_.promises.find(at.key).ballot;
+    = fresh.stamp < metadata_.promises.find(at.key.bytes).ballot;
   out.committed.dot = fresh.id;
   out.committed.stamp = fresh.stamp;
-  auto old_version = records_.version_of(at.key, base.bytes, record);
+  auto old_version = records_.version_of(at.key.bytes, base.bytes, record);
   auto& dropped = scratch_.dropped;
   dropped.clear();
   core::apply(record, change, at.keyspace.policy, &dropped);
-  if (auto error = check_size(at, record, base.bytes.size()); !error.empty())
-    return out.reject(
-      refusal(at.op.id, errc::too_many_siblings, std::move(error)));
+  // The gateway limits single values.
+  if (record.siblings.size() > 1)
+    if (auto error = check_size(at, record, base.bytes.size()); !error.empty())
+      return out.reject(
+        refusal(at.op.id, errc::too_many_siblings, std::move(error)));
   if (!has_memory_for(at, record))
     return out.reject(memory_error(at.op.id));
   auto result = body.parked
                   ? hints_.park(at, body, records_.encode(record), out)
                   : store(at, body, old_version, record);
-  if (result != status::ok || out.durable.code != errc::none)
+  if (result != status::ok || out.response)
     return result;
   metadata_.history.requests().dropped(dropped, record,
                                        attempt.keeps_siblings());
-  acknowledge(at.op.id, records_.take_encoded(), out);
+  acknowledge_with(records_.take_encoded(), out);
   return status::ok;
 }
 
-uint64_t local_writer::lowest_timestamp(const located_op& at) const {
+uint64_t local_writer::lowest_timestamp(const located_op& at,
+                                        uint64_t earliest_us) const {
   // Purged records had timestamps below the watermark.
-  return std::max(metadata_.watermarks.of(at.slot()) * core::us_per_ms,
+  return std::max(metadata_.watermarks.of_unless_below(at.slot(), earliest_us)
+                    * core::us_per_ms,
                   at.keyspace.emptied_us);
 }
 
 uint64_t local_writer::next_timestamp(const put_attempt& attempt,
                                       const core::record& record) {
   const auto& keyspace = attempt.at.keyspace;
-  auto floor = std::max(attempt.body.floor_stamp, lowest_timestamp(attempt.at));
+  auto earliest_us = std::min(attempt.requested_date_us(), attempt.date_us);
+  auto floor = std::max(attempt.body.floor_stamp,
+                        lowest_timestamp(attempt.at, earliest_us));
   if (attempt.follows_stored)
     floor = std::max(floor, record.highest_stamp());
   return keyspace.policy == core::conflict_policy::lww
@@ -266,8 +281,8 @@ std::string local_writer::check_size(const located_op& at,
                                      size_t old_bytes) {
   auto limit = context_.config.max_record_bytes;
   auto bytes = value_bytes(record);
-  // The gateway limits single values. Shrinking a record is always allowed.
-  if (record.siblings.size() < 2 || bytes <= old_bytes || bytes <= limit / 2)
+  // Shrinking a record is always allowed.
+  if (bytes <= old_bytes || bytes <= limit / 2)
     return {};
   if (bytes > limit)
     return "the key would have " + std::to_string(record.siblings.size())
@@ -318,7 +333,7 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
     return out.abort_for_lost_dots();
   metadata_.peers.observe(incoming->seen);
   loaded_record base;
-  if (auto found = records_.load(at.key, base); found != status::ok)
+  if (auto found = records_.load(at, base); found != status::ok)
     return found;
   if (!base.record)
     return out.reject(records_.corruption_error(id));
@@ -340,13 +355,13 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
     // Other replicas may still lack the record.
     auto result = hints_.store_for_absent(at, body);
     if (result == status::ok)
-      acknowledge(id, std::move(base.bytes), out);
+      acknowledge_with(std::move(base.bytes), out);
     return result;
   }
-  auto result
-    = store(at, body, records_.version_of(at.key, base.bytes, before), after);
+  auto result = store(
+    at, body, records_.version_of(at.key.bytes, base.bytes, before), after);
   if (result == status::ok)
-    acknowledge(id, records_.take_encoded(), out);
+    acknowledge_with(records_.take_encoded(), out);
   return result;
 }
 
@@ -384,14 +399,14 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
                           write_outcome& out) {
   auto id = at.op.id;
   loaded_record base;
-  if (auto found = records_.load(at.key, base); found != status::ok)
+  if (auto found = records_.load(at, base); found != status::ok)
     return found;
   if (!base.record)
     return out.reject(records_.corruption_error(id));
   if (body.begin_by_us != 0 && body.begin_by_us < context_.node->wall_us())
     return out.reject(late_start_error(id));
   auto& record = *base.record;
-  auto old_version = records_.version_of(at.key, base.bytes, record);
+  auto old_version = records_.version_of(at.key.bytes, base.bytes, record);
   for (const auto& bytes : body.records) {
     if (is_unread(bytes))
       continue;
@@ -429,7 +444,7 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   if (result != status::ok)
     return result;
   out.committed.text = std::move(outcome.text);
-  acknowledge(id, records_.take_encoded(), out);
+  acknowledge_with(records_.take_encoded(), out);
   return status::ok;
 }
 
@@ -461,16 +476,6 @@ status local_writer::store(const located_op& at, const local_write& body,
                            const core::record& record) {
   auto result = records_.store(at.key, old_version, record);
   return result == status::ok ? hints_.store_for_absent(at, body) : result;
-}
-
-void local_writer::acknowledge(uint64_t id, core::shared_bytes record,
-                               write_outcome& out) const {
-  out.committed.id = out.durable.id = id;
-  out.durable.kind = answer_kind::durable;
-  out.committed.kind = answer_kind::committed;
-  out.committed.charge = {context_.node->worker.answers, record.size()};
-  out.record_bytes = record.size();
-  out.committed.bytes = std::move(record);
 }
 
 replica_answer local_writer::late_start_error(uint64_t id) const {

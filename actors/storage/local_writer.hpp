@@ -45,7 +45,9 @@ private:
   uint64_t next_timestamp(const put_attempt& attempt,
                           const core::record& record);
   /// New timestamps must exceed this, whatever the local clock says.
-  uint64_t lowest_timestamp(const located_op& at) const;
+  /// The caller's timestamp is at least `earliest_us` in any case.
+  uint64_t lowest_timestamp(const located_op& at,
+                            uint64_t earliest_us = 0) const;
   core::edit_author author_of(const located_op& at, const replica_edit& body,
                               const core::record& record);
   /// Returns an error text if the record has grown too large, else nothing.
@@ -60,8 +62,6 @@ private:
   storage::status store(const located_op& at, const local_write& body,
                         const std::optional<stored_version>& old_version,
                         const core::record& record);
-  void acknowledge(uint64_t id, core::shared_bytes record,
-                   write_outcome& out) const;
   replica_answer late_start_error(uint64_t id) const;
   replica_answer memory_error(uint64_t id) const;
 

@@ -1,7 +1,5 @@
 #include "covey/actors/storage/parked_requests.hpp"
 
-#include "covey/core/base/hash.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -26,25 +24,34 @@ parked_requests::parked_requests(const shard_context& context,
             context.node->worker.counters.disk_wait_us),
     batches_(readers) {}
 
-bool parked_requests::park(const replica_asker_actor& from, replica_op& op,
-                           answer_groups& ready) {
+bool parked_requests::park(located_op& at, answer_groups& ready) {
   if (batches_.empty())
     return false;
-  const auto& key = locate(*context_.view, op, key_buffer_).key;
-  auto entry = keys_.empty() ? keys_.end() : keys_.find(core::hash64(key));
-  if (entry == keys_.end()
-      && !(reads_record(op) && session_.needs_disk(context_.config.shard, key)))
-    return false;
-  auto waiting = ledger_.enter({from, std::move(op)}, ready);
+  if (keys_.empty() || keys_.count(at.key.hash) == 0) {
+    if (!reads_record(at.op))
+      return false;
+    std::string_view bytes;
+    if (auto found
+        = session_.get_in_memory(context_.config.shard, at.key, bytes)) {
+      at.is_absent = found == storage::status::not_found;
+      return false;
+    }
+  }
+  add(at, ready);
+  return true;
+}
+
+[[gnu::noinline]] void parked_requests::add(const located_op& at,
+                                            answer_groups& ready) {
+  auto waiting = ledger_.enter(at.take(), ready);
   if (!waiting)
-    return true;
-  if (entry == keys_.end()) {
-    auto hash = core::hash64(key);
-    entry = keys_.emplace(hash, parked_key{key, {}}).first;
-    unsent_.push_back(hash);
+    return;
+  auto [entry, is_new] = keys_.try_emplace(at.key.hash);
+  if (is_new) {
+    entry->second.key = at.key.bytes;
+    unsent_.push_back(at.key.hash);
   }
   entry->second.requests.push_back(std::move(*waiting));
-  return true;
 }
 
 std::optional<parked_requests::fetch> parked_requests::next_fetch() {

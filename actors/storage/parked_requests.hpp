@@ -31,10 +31,10 @@ public:
   parked_requests(const shard_context& context, storage::session& session,
                   size_t readers);
 
-  /// False if the operation may run now. Otherwise takes or rejects it. The
-  /// caller must first have run the requests from `release`. Not for scans.
-  bool park(const replica_asker_actor& from, replica_op& op,
-            answer_groups& ready);
+  /// False if the operation may run now; `at.is_absent` is then up to date.
+  /// Otherwise takes or rejects the operation. The caller must first have run
+  /// the requests from `release`. Not for scans.
+  bool park(located_op& at, answer_groups& ready);
   /// The next batch for an idle reader.
   std::optional<fetch> next_fetch();
   /// The reader has read the first `count` keys of its batch.
@@ -62,6 +62,8 @@ private:
     std::vector<waiting_request> requests;
   };
 
+  void add(const located_op& at, answer_groups& ready);
+
   const shard_context& context_;
   storage::session& session_;
   wait_ledger ledger_;
@@ -75,7 +77,6 @@ private:
   /// About how many keys a reader gets through in one turn.
   size_t keys_per_turn_ = 1;
   std::vector<waiting_request> fetched_;
-  std::string key_buffer_;
 };
 
 } // namespace covey

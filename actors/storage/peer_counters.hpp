@@ -6,8 +6,7 @@
 #include "covey/messages/local.hpp"
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
+#include <vector>
 
 namespace covey {
 
@@ -22,7 +21,8 @@ public:
   known_counters find(const incarnation_list& list) const;
 
 private:
-  std::map<core::incarnation, uint64_t> highest_;
+  /// Sorted, with one dot for each incarnation.
+  std::vector<core::dot> highest_;
 };
 
 } // namespace covey

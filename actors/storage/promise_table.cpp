@@ -18,11 +18,6 @@ bool promise_table::load(storage::session& session, uint32_t shard) {
     });
 }
 
-core::promise promise_table::find(const std::string& key) const {
-  auto i = entries_.find(key);
-  return i != entries_.end() ? i->second.current : core::promise{};
-}
-
 bool promise_table::has_room(const std::string& key) const {
   return entries_.size() < capacity || entries_.count(key) > 0;
 }

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,7 +27,13 @@ public:
   /// False if the store cannot be read.
   bool load(storage::session& session, uint32_t shard);
 
-  core::promise find(const std::string& key) const;
+  bool empty() const {
+    return entries_.empty();
+  }
+  core::promise find(std::string_view key) const {
+    auto i = empty() ? entries_.end() : entries_.find(key);
+    return i != entries_.end() ? i->second.current : core::promise{};
+  }
   bool has_room(const std::string& key) const;
   /// Stands in for promises that the disk may have lost: the shard neither
   /// promises nor accepts a ballot up to this one, for any key.
@@ -70,7 +77,7 @@ private:
   entry replace(const std::string& key, const entry& next);
 
   std::string prefix_;
-  std::map<std::string, entry> entries_;
+  std::map<std::string, entry, std::less<>> entries_;
   std::vector<std::pair<std::string, entry>> undo_;
   std::string swept_to_;
   uint64_t fence_ = 0;

@@ -1,6 +1,5 @@
 #include "covey/actors/storage/read_queue.hpp"
 
-#include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 
 #include <utility>
@@ -15,21 +14,13 @@ constexpr size_t max_slots_per_page = 128;
 
 } // namespace
 
-void read_queue::serve(answer_groups& ready) {
+void read_queue::begin_turn(answer_groups& ready) {
+  now_us_ = context_.node->wall_us();
+  served_bytes_ = 0;
   if (requests_.empty())
     return;
-  auto now_us = context_.node->wall_us();
-  served_bytes_ = 0;
-  while (next_ < requests_.size()
-         && served_bytes_ < context_.config.read_bytes_per_turn) {
-    const auto& request = requests_[next_++];
-    if (request.op.deadline_us < now_us)
-      ready.add(request.from, refusal(request.op.id, errc::deadline_expired));
-    else if (request.op.is<replica_scan>())
-      scan(request, ready);
-    else
-      read(request, request.op.as<replica_read>(), ready);
-  }
+  while (next_ < requests_.size() && !is_turn_over())
+    execute(locate(*context_.view, requests_[next_++], key_buffer_), ready);
   // Each request is moved about once, however long the queue is.
   if (2 * next_ >= requests_.size())
     requests_.erase(requests_.begin(),
@@ -39,51 +30,62 @@ void read_queue::serve(answer_groups& ready) {
     recycle(requests_);
 }
 
+void read_queue::serve(const located_op& at, answer_groups& ready) {
+  if (is_turn_over())
+    push(at.take());
+  else
+    execute(at, ready);
+}
+
+void read_queue::execute(const located_op& at, answer_groups& ready) {
+  if (at.op.deadline_us < now_us_)
+    ready.add(at.from, refusal(at.op.id, errc::deadline_expired));
+  else if (const auto* body = at.op.find<replica_read>())
+    read(at, *body, ready);
+  else
+    scan(at.take(), ready);
+}
+
 void read_queue::reject_all(errc code, answer_groups& ready) {
   for (auto i = std::exchange(next_, 0); i < requests_.size(); ++i)
     ready.add(requests_[i].from, refusal(requests_[i].op.id, code));
   recycle(requests_);
 }
 
-void read_queue::read(const shard_request& request, const replica_read& body,
+void read_queue::read(const located_op& at, const replica_read& body,
                       answer_groups& ready) {
-  auto at = locate(*context_.view, request.op, key_buffer_);
   std::string_view bytes;
-  auto found = records_.find(at.key, bytes);
+  auto found = records_.find(at, bytes);
   auto exists = found == status::ok;
-  if (!exists && found != status::not_found) {
-    ready.add(request.from, refusal(at.op.id, errc::storage_failed));
+  auto sends_digest = exists && body.digest_number == core::version_hash_number
+                      && bytes.size() > body.digest_above;
+  auto promise = metadata_.promises.find(at.key.bytes);
+  auto is_decoded = (sends_digest || (exists && promise.ballot != 0))
+                    && core::decode_into(record_, bytes);
+  if ((!exists && found != status::not_found)
+      || (sends_digest && !is_decoded)) {
+    ready.add(at.from, refusal(at.op.id, errc::storage_failed));
     return;
   }
-  replica_answer answer;
+  auto sends_record = exists && !sends_digest;
+  if (sends_record && !check_memory(at.from, at.op, bytes.size(), ready))
+    return;
+  auto waits
+    = body.flushed
+      && !is_planted(context_.config.planted, planted_bug::read_unflushed);
+  auto& answer
+    = waits ? durability_.respond(at, ready) : ready.emplace(at.from);
   answer.id = at.op.id;
-  answer.kind = answer_kind::record;
-  if (exists && body.digest_number == core::version_hash_number
-      && bytes.size() > body.digest_above) {
-    auto record = core::decode_record(bytes);
-    if (!record) {
-      ready.add(request.from, refusal(at.op.id, errc::storage_failed));
-      return;
-    }
-    answer.kind = answer_kind::digest;
-    answer.digest = core::version_hash(*record);
-  } else if (exists) {
-    if (!check_memory(request, bytes.size(), ready))
-      return;
+  answer.kind = sends_digest ? answer_kind::digest : answer_kind::record;
+  if (sends_digest)
+    answer.digest = core::version_hash(record_);
+  if (sends_record) {
     answer.bytes = core::shared_bytes::copy_of(bytes);
     answer.charge = {context_.node->worker.answers, bytes.size()};
     served_bytes_ += bytes.size();
   }
-  if (auto promise = metadata_.promises.find(at.key);
-      exists && promise.ballot != 0)
-    if (auto record = core::decode_record(bytes))
-      answer.contested = core::is_contested(*record, *record, promise);
-  if (body.flushed
-      && !is_planted(context_.config.planted, planted_bug::read_unflushed))
-    durability_.respond(core::hash64(at.key), request, std::move(answer),
-                        ready);
-  else
-    ready.add(request.from, std::move(answer));
+  answer.contested = is_decoded && promise.ballot != 0
+                     && core::is_contested(record_, record_, promise);
 }
 
 void read_queue::scan(const shard_request& request, answer_groups& ready) {
@@ -139,18 +141,15 @@ void read_queue::answer_scan(const shard_request& request, page_result result,
   ready.add(request.from, std::move(answer));
 }
 
-bool read_queue::check_memory(const shard_request& request, size_t bytes,
-                              answer_groups& ready) const {
+void read_queue::reject_for_memory(const replica_asker_actor& from,
+                                   const replica_op& op,
+                                   answer_groups& ready) const {
   const auto& node = context_.node;
-  if (node->worker.answers->admits_first(bytes))
-    return true;
   ++node->worker.counters.answers_refused;
-  ready.add(request.from,
-            refusal(request.op.id, errc::overloaded,
-                    node->me().name
-                      + " has reached its memory limit for responses "
-                        "(limits.answers-mb); retry later"));
-  return false;
+  ready.add(from, refusal(op.id, errc::overloaded,
+                          node->me().name
+                            + " has reached its memory limit for responses "
+                              "(limits.answers-mb); retry later"));
 }
 
 } // namespace covey

@@ -27,29 +27,43 @@ public:
   bool empty() const {
     return requests_.empty();
   }
-  /// Serves requests up to `read_bytes_per_turn`. No transaction may be open.
-  void serve(answer_groups& ready);
+  /// Starts a turn of `read_bytes_per_turn`, and serves queued requests in it.
+  /// No transaction may be open during a turn.
+  void begin_turn(answer_groups& ready);
+  /// Serves a read or a scan in the current turn, or queues it for a later one.
+  void serve(const located_op& at, answer_groups& ready);
   void reject_all(errc code, answer_groups& ready);
 
   // The steps of a scan, for a caller that has another thread read the page.
   /// Rejects the scan and returns false if the node has no memory for its page.
   bool has_memory_for_scan(const shard_request& request,
                            answer_groups& ready) const {
-    return check_memory(request, request.op.as<replica_scan>().max_bytes,
-                        ready);
+    return check_memory(request.from, request.op,
+                        request.op.as<replica_scan>().max_bytes, ready);
   }
   page_query plan_scan(const replica_op& op) const;
   void answer_scan(const shard_request& request, page_result result,
                    answer_groups& ready) const;
 
 private:
-  void read(const shard_request& request, const replica_read& body,
+  bool is_turn_over() const {
+    return served_bytes_ >= context_.config.read_bytes_per_turn;
+  }
+  void execute(const located_op& at, answer_groups& ready);
+  void read(const located_op& at, const replica_read& body,
             answer_groups& ready);
   void scan(const shard_request& request, answer_groups& ready);
   /// Rejects the request and returns false if the node has no memory for a
   /// response of `bytes`.
-  bool check_memory(const shard_request& request, size_t bytes,
-                    answer_groups& ready) const;
+  bool check_memory(const replica_asker_actor& from, const replica_op& op,
+                    size_t bytes, answer_groups& ready) const {
+    if (context_.node->worker.answers->admits_first(bytes))
+      return true;
+    reject_for_memory(from, op, ready);
+    return false;
+  }
+  void reject_for_memory(const replica_asker_actor& from, const replica_op& op,
+                         answer_groups& ready) const;
 
   const shard_context& context_;
   const shard_metadata& metadata_;
@@ -59,8 +73,11 @@ private:
   /// The first request that has not been served.
   size_t next_ = 0;
   std::string key_buffer_;
-  /// Bytes read in the current call of `serve`.
+  /// Only `read` uses it. It is a member so that its memory is reused.
+  core::record record_;
+  /// Of the current turn.
   size_t served_bytes_ = 0;
+  uint64_t now_us_ = 0;
 };
 
 } // namespace covey

@@ -9,24 +9,25 @@ namespace covey {
 
 using storage::status;
 
-status record_store::find(const std::string& key, std::string_view& bytes) {
+status record_store::find(const storage::hashed_key& key,
+                          std::string_view& bytes) {
   auto& session = transaction_.session();
   if (session.recall(context_.config.shard, key, bytes))
     return status::ok;
-  if (metadata_.filter.excludes(key)) {
+  if (metadata_.filter.excludes(key.bytes)) {
     ++context_.node->worker.counters.filter_skips;
     return status::not_found;
   }
-  auto found = session.get(context_.config.shard, key, bytes);
+  auto found = session.get_hashed(context_.config.shard, key, bytes);
   if (found == status::failed
       && is_planted(context_.config.planted, planted_bug::error_is_absence))
     return status::not_found;
   return found;
 }
 
-status record_store::load(const std::string& key, loaded_record& out) {
+status record_store::load(const located_op& at, loaded_record& out) {
   std::string_view bytes;
-  auto found = find(key, bytes);
+  auto found = find(at, bytes);
   if (found == status::ok)
     out.bytes.assign(bytes);
   else if (found == status::not_found)
@@ -52,33 +53,34 @@ record_store::version_of(std::string_view key, std::string_view bytes,
   return describe(key, bytes, record);
 }
 
-status record_store::store(const std::string& key,
+status record_store::store(const storage::hashed_key& key,
                            const std::optional<stored_version>& old_version,
                            const core::record& record) {
   return store(key, old_version, record, encode(record));
 }
 
-status record_store::store(const std::string& key,
-                           const std::optional<stored_version>& old_version,
-                           const core::record& record, std::string_view bytes) {
+[[gnu::flatten]] status
+record_store::store(const storage::hashed_key& key,
+                    const std::optional<stored_version>& old_version,
+                    const core::record& record, std::string_view bytes) {
   // The record's values may point into the session, which the put invalidates.
-  schedule_sweep(key, record);
-  auto ballot = core::accepted_ballot(record);
-  auto usage = metadata_.usage.measure(key, bytes.size(), record);
+  schedule_sweep(key.bytes, record);
+  auto usage = metadata_.usage.measure(key.bytes, bytes.size(), record);
   auto& session = transaction_.session();
-  auto result = session.put(context_.config.shard, key, bytes);
+  auto result = session.put_hashed(context_.config.shard, key, bytes);
   if (result != status::ok)
     return result;
-  metadata_.filter.add(key);
+  metadata_.filter.add(key.bytes);
   transaction_.advance();
-  metadata_.usage.changed(key, old_version.value_or(stored_version{}).usage,
-                          usage);
+  metadata_.usage.changed(
+    key.bytes, old_version ? old_version->usage : core::record_usage{}, usage);
   result = metadata_.trees.changed(
-    session, key, old_version ? std::optional{old_version->hash} : std::nullopt,
-    record);
-  if (result != status::ok)
+    session, key.bytes,
+    old_version ? std::optional{old_version->hash} : std::nullopt, record);
+  if (result != status::ok || metadata_.promises.empty())
     return result;
-  return metadata_.promises.fulfil(session, key, ballot);
+  return metadata_.promises.fulfil(session, std::string{key.bytes},
+                                   core::accepted_ballot(record));
 }
 
 status record_store::rewrite(const std::string& key,
@@ -116,16 +118,16 @@ replica_answer record_store::corruption_error(uint64_t id) const {
                    + " cannot be decoded; check that node's disk");
 }
 
-void record_store::schedule_sweep(const std::string& key,
+void record_store::schedule_sweep(std::string_view key,
                                   const core::record& record) {
-  auto needs_sweep = [](const core::sibling& sibling) {
-    return sibling.tombstone || sibling.expires_at_ms != 0
-           || sibling.entry == core::entry_kind::expiry;
-  };
-  storage::record_position at;
-  if (std::any_of(record.siblings.begin(), record.siblings.end(), needs_sweep)
-      && storage::parse_record_key(key, at))
-    metadata_.watermarks.stored({at.group, at.slot}, record);
+  for (const auto& sibling : record.siblings) {
+    if (!sibling.tombstone && sibling.expires_at_ms == 0
+        && sibling.entry != core::entry_kind::expiry)
+      continue;
+    if (storage::record_position at; storage::parse_record_key(key, at))
+      metadata_.watermarks.stored({at.group, at.slot}, record);
+    return;
+  }
 }
 
 } // namespace covey

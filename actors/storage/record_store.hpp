@@ -4,6 +4,7 @@
 
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_metadata.hpp"
+#include "covey/actors/storage/shard_request.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
@@ -55,9 +56,12 @@ public:
     : context_(context), transaction_(transaction), metadata_(metadata) {}
 
   /// `bytes` is valid until the next use of the session.
-  storage::status find(const std::string& key, std::string_view& bytes);
+  storage::status find(const storage::hashed_key& key, std::string_view& bytes);
+  storage::status find(const located_op& at, std::string_view& bytes) {
+    return at.is_absent ? storage::status::not_found : find(at.key, bytes);
+  }
   /// Copies and decodes a record. An absent key is not an error.
-  storage::status load(const std::string& key, loaded_record& out);
+  storage::status load(const located_op& at, loaded_record& out);
   /// False if the slot may have records. Does not read the disk.
   bool is_empty(const core::group_slot& at) const {
     return metadata_.trees.is_empty(at.group, at.slot);
@@ -75,11 +79,11 @@ public:
                                            std::string_view bytes,
                                            const core::record& record) const;
   /// Writes a new version of a record and advances the sequence number.
-  storage::status store(const std::string& key,
+  storage::status store(const storage::hashed_key& key,
                         const std::optional<stored_version>& old_version,
                         const core::record& record);
   /// The same, for a record that `bytes` encode.
-  storage::status store(const std::string& key,
+  storage::status store(const storage::hashed_key& key,
                         const std::optional<stored_version>& old_version,
                         const core::record& record, std::string_view bytes);
   /// Replaces a record with one of the same version, which `bytes` encode.
@@ -104,7 +108,7 @@ public:
   replica_answer corruption_error(uint64_t id) const;
 
 private:
-  void schedule_sweep(const std::string& key, const core::record& record);
+  void schedule_sweep(std::string_view key, const core::record& record);
 
   const shard_context& context_;
   shard_transaction& transaction_;

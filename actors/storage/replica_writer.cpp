@@ -15,7 +15,8 @@ using storage::status;
 status replica_writer::merge(const located_op& at, const record_transfer& body,
                              const round_step& step, write_outcome& out) {
   const auto& op = at.op;
-  auto& [incoming, stored, merged, dropped] = scratch_;
+  auto& incoming = scratch_.incoming;
+  auto& stored = scratch_.stored;
   if (!core::decode_into(incoming, body.record.view()))
     return out.reject(malformed_record(op.id));
   if (metadata_.identity.is_behind(incoming.seen))
@@ -24,7 +25,7 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
   // The sender may not have swept an emptied keyspace yet.
   auto is_as_sent = !core::annul(incoming, at.keyspace.emptied_us);
   std::string_view bytes;
-  auto found = records_.find(at.key, bytes);
+  auto found = records_.find(at, bytes);
   auto exists = found == status::ok;
   if (!exists && found != status::not_found)
     return found;
@@ -34,22 +35,20 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
   if (auto fence = metadata_.promises.fence();
       step.ballot != 0 && step.ballot <= fence)
     return out.reject(ballot_refusal(op.id, fence));
-  auto promise = metadata_.promises.find(at.key);
+  auto promise = metadata_.promises.find(at.key.bytes);
   if (step.ballot != 0 && !core::may_accept(step.ballot, stored, promise)
       && !is_planted(context_.config.planted, planted_bug::accept_stale))
     return out.reject(
       ballot_refusal(op.id, core::promise_floor(stored, promise)));
-  out.durable.id = op.id;
-  out.durable.kind = answer_kind::durable;
-  out.durable.contested = core::is_contested(incoming, stored, promise);
-  auto& history = metadata_.history.requests();
+  out.contested = core::is_contested(incoming, stored, promise);
   for (const auto& request : step.requests) {
-    history.remember(
+    metadata_.history.requests().remember(
       {request, {core::update_incarnation, step.ballot}, step.ballot, false});
     transaction_.advance();
   }
-  auto& watermarks = metadata_.watermarks;
-  auto watermark_ms = watermarks.of(at.slot());
+  // For a client's write, only a watermark above its timestamp matters.
+  auto watermark_ms = metadata_.watermarks.of_unless_below(
+    at.slot(), op.background ? 0 : incoming.highest_stamp());
   switch (core::admit(exists ? &stored : nullptr, incoming, watermark_ms,
                       {op.background, body.watermark_ms})) {
     case core::admission::purged:
@@ -60,34 +59,53 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
     case core::admission::merge:
       break;
   }
-  if (!exists)
-    return is_as_sent ? records_.store(at.key, std::nullopt, incoming,
-                                       body.record.view())
-                      : records_.store(at.key, std::nullopt, incoming);
-  auto keeps_siblings = at.keyspace.policy == core::conflict_policy::siblings;
-  auto old_version = records_.version_of(at.key, bytes, stored);
+  auto as_sent = is_as_sent ? body.record.view() : std::string_view{};
+  if (exists)
+    return replace(at, bytes, as_sent, out);
+  return records_.store(at.key, std::nullopt, incoming,
+                        is_as_sent ? as_sent : records_.encode(incoming));
+}
+
+status replica_writer::replace(const located_op& at,
+                               std::string_view stored_bytes,
+                               std::string_view incoming_bytes,
+                               write_outcome& out) {
+  auto& [incoming, stored, merged, dropped] = scratch_;
+  auto policy = at.keyspace.policy;
+  auto keeps_siblings = policy == core::conflict_policy::siblings;
+  auto& history = metadata_.history.requests();
   auto corrected = keeps_siblings && history.drop_replaced(stored, incoming);
-  is_as_sent = is_as_sent && !corrected;
-  dropped.clear();
-  core::merge_into(merged, stored, incoming, at.keyspace.policy, &dropped);
-  // In a read repair, the coordinator is about to return the incoming record to
-  // a client, and needs the correction.
-  if (corrected && !op.background)
-    out.durable.bytes = core::shared_bytes::copy_of(records_.encode(merged));
-  if (core::same_version(merged, stored))
-    return status::ok;
-  if (core::is_backdated_delete(stored, merged, watermark_ms))
-    if (auto result
+  auto is_as_sent = !incoming_bytes.empty() && !corrected;
+  if (!is_as_sent || !core::supersedes(incoming, stored, policy, dropped)) {
+    dropped.clear();
+    core::merge_into(merged, stored, incoming, policy, &dropped);
+    // In a read repair, the coordinator is about to return the incoming record
+    // to a client, and needs the correction.
+    if (corrected && !at.op.background) {
+      auto& answer = out.respond(at.op.id, answer_kind::durable);
+      answer.contested = out.contested;
+      answer.bytes = core::shared_bytes::copy_of(records_.encode(merged));
+    }
+    if (core::same_version(merged, stored))
+      return status::ok;
+    is_as_sent = is_as_sent && core::same_contents(merged, incoming);
+  }
+  const auto& result = is_as_sent ? incoming : merged;
+  // The values of `stored` and `merged` point into the session, so read them
+  // before the first write.
+  auto old_version = records_.version_of(at.key.bytes, stored_bytes, stored);
+  std::string_view encoded
+    = is_as_sent ? incoming_bytes : records_.encode(merged);
+  auto& watermarks = metadata_.watermarks;
+  if (core::gone_at(result)
+      && core::is_backdated_delete(stored, result, watermarks.of(at.slot())))
+    if (auto postponed
         = watermarks.postpone_purging(records_.session(), at.slot());
-        result != status::ok)
-      return result;
-  history.dropped(dropped, merged, keeps_siblings);
-  // Usually the incoming record supersedes the stored one.
-  std::string_view encoded = is_as_sent && core::same_contents(merged, incoming)
-                               ? body.record.view()
-                               : records_.encode(merged);
+        postponed != status::ok)
+      return postponed;
+  history.dropped(dropped, result, keeps_siblings);
   out.record_bytes = encoded.size();
-  return records_.store(at.key, old_version, merged, encoded);
+  return records_.store(at.key, old_version, result, encoded);
 }
 
 status replica_writer::prepare(const located_op& at,
@@ -95,14 +113,15 @@ status replica_writer::prepare(const located_op& at,
                                write_outcome& out) {
   const auto& op = at.op;
   loaded_record stored;
-  if (auto found = records_.load(at.key, stored); found != status::ok)
+  if (auto found = records_.load(at, stored); found != status::ok)
     return found;
   if (!stored.record)
     return out.reject(records_.corruption_error(op.id));
   // The slot may have moved while the prepare waited for its turn.
   if (op.epoch < at.keyspace.changed_in(op.slot))
     return out.reject(refusal(op.id, errc::stale_epoch));
-  auto promise = metadata_.promises.find(at.key);
+  std::string key{at.key.bytes};
+  auto promise = metadata_.promises.find(key);
   // Purged records had timestamps too.
   auto floor = std::max({core::promise_floor(*stored.record, promise),
                          metadata_.watermarks.of(at.slot()) * core::us_per_ms,
@@ -110,13 +129,11 @@ status replica_writer::prepare(const located_op& at,
   if (body.ballot != 0 && body.ballot <= floor)
     return out.reject(ballot_refusal(op.id, floor));
   const auto& budget = context_.node->worker.answers;
-  if (!metadata_.promises.has_room(at.key)
+  if (!metadata_.promises.has_room(key)
       || !budget->admits_first(stored.bytes.size()))
     return out.reject(refusal(op.id, errc::overloaded));
   auto next = core::next_promise(body.ballot, *stored.record, promise);
-  auto& answer = out.durable;
-  answer.id = op.id;
-  answer.kind = answer_kind::record;
+  auto& answer = out.respond(op.id, answer_kind::record);
   answer.contested = promise.ballot > stored.record->highest_stamp();
   for (const auto& request : body.requests)
     if (auto known = metadata_.history.requests().find(request))
@@ -126,17 +143,15 @@ status replica_writer::prepare(const located_op& at,
   if (body.ballot == 0)
     return status::ok;
   transaction_.advance();
-  return metadata_.promises.add(transaction_.session(), at.key, next,
-                                body.round);
+  return metadata_.promises.add(transaction_.session(), key, next, body.round);
 }
 
 status replica_writer::release(const located_op& at,
                                const replica_release& body,
                                write_outcome& out) {
-  out.durable.id = at.op.id;
-  out.durable.kind = answer_kind::record;
-  auto result
-    = metadata_.promises.release(transaction_.session(), at.key, body.round);
+  out.respond(at.op.id, answer_kind::record);
+  auto result = metadata_.promises.release(
+    transaction_.session(), std::string{at.key.bytes}, body.round);
   if (result == status::ok)
     transaction_.advance();
   return result == status::not_found ? status::ok : result;

@@ -28,11 +28,16 @@ public:
   void remove_obsolete_promises();
 
 private:
+  /// Merges the records in `scratch_` and stores the result. `incoming_bytes`
+  /// is empty if the incoming record has been changed since it was decoded.
+  storage::status replace(const located_op& at, std::string_view stored_bytes,
+                          std::string_view incoming_bytes, write_outcome& out);
+
   const shard_context& context_;
   shard_transaction& transaction_;
   shard_metadata& metadata_;
   record_store& records_;
-  /// Only `merge` uses these. They are members so that their memory is reused.
+  /// Only for a merge. They are members so that their memory is reused.
   struct {
     core::record incoming;
     core::record stored;

@@ -22,11 +22,16 @@ struct storage_shard_config {
   /// Approximate limits on the operations and bytes in one transaction.
   size_t max_batch = 1024;
   size_t max_batch_bytes = 4 << 20;
+  /// Writes wait for a running flush until it has taken this long, or until
+  /// this many bytes are waiting.
+  uint64_t max_flush_wait_us = 5'000;
+  size_t max_flush_wait_bytes = 256 << 10;
   /// After reading about this much, the shard yields to other actors.
   size_t read_bytes_per_turn = 4 << 20;
   /// Limits on each queue of operations that wait for the disk or compaction.
   size_t max_waiting = 16'384;
   size_t max_waiting_bytes = 64 << 20;
+  size_t max_key_bytes = 1024;
   uint32_t max_siblings = 64;
   /// Limit on one value in a mergeable keyspace.
   size_t max_value_bytes = 1 << 20;
@@ -45,6 +50,8 @@ struct storage_shard_config {
   /// False disables Merkle trees, to measure their cost. Anti-entropy then
   /// finds no slot ready, and the next start with trees reads all records.
   bool trees = true;
+  /// False lets a test store any key in any slot, also in one that has moved.
+  bool checks_placement = true;
   /// Records that the sweeper checks per tick. 0 disables the sweeper.
   size_t purge_rows_per_tick = 500;
   /// The sweeper's time limit per tick. When the sweeper is behind, it exceeds

@@ -10,8 +10,10 @@
 #include "covey/storage/engine.hpp"
 #include "covey/storage/layout.hpp"
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,44 +37,95 @@ inline size_t data_bytes(const replica_op& op) {
 /// Responses that are ready to send, grouped by receiver.
 using answer_groups = grouped<replica_asker_actor, replica_answer>;
 
-/// An operation with its keyspace and the storage key of its record.
+/// A request with its keyspace and the storage key of its record. Owns nothing.
 struct located_op {
-  const replica_op& op;
+  const replica_asker_actor& from;
+  replica_op& op;
   const core::placed_keyspace& keyspace;
-  const std::string& key;
+  storage::hashed_key key;
+  /// The key is known to have no record, so it need not be looked up again.
+  bool is_absent = false;
 
   core::group_slot slot() const {
     return {keyspace.group, op.slot};
   }
+  /// Moves the operation out, for a queue in which it outlives its batch.
+  shard_request take() const {
+    return {from, std::move(op)};
+  }
 };
 
-/// The keyspace must exist. Builds the storage key in `buffer`. The result
-/// refers to all arguments.
-inline located_op locate(const core::cluster_view& view, const replica_op& op,
-                         std::string& buffer) {
+inline size_t storage_key_size(const replica_op& op) {
+  return storage::record_prefix_bytes + op.key.size();
+}
+
+/// The keyspace must exist. Builds the storage key in `buffer`, which needs
+/// `storage_key_size` bytes. The result refers to all arguments.
+inline located_op locate(const core::cluster_view& view,
+                         const replica_asker_actor& from, replica_op& op,
+                         char* buffer) {
   const auto* keyspace = view.find_keyspace(op.keyspace);
   COVEY_CHECK(keyspace != nullptr);
-  storage::assign_record_key(buffer, keyspace->group, op.slot, op.keyspace,
-                             op.key);
-  return {op, *keyspace, buffer};
+  return {from, op, *keyspace,
+          storage::with_hash(storage::write_record_key(
+            buffer, keyspace->group, op.slot, op.keyspace, op.key))};
+}
+
+inline located_op locate(const core::cluster_view& view, shard_request& request,
+                         std::string& buffer) {
+  buffer.resize(storage_key_size(request.op));
+  return locate(view, request.from, request.op, buffer.data());
 }
 
 inline std::string storage_key_of(const core::cluster_view& view,
                                   const replica_op& op) {
-  std::string result;
-  locate(view, op, result);
-  return result;
+  const auto* keyspace = view.find_keyspace(op.keyspace);
+  COVEY_CHECK(keyspace != nullptr);
+  return storage::record_key(keyspace->group, op.slot, op.keyspace, op.key);
 }
+
+/// A new record for the coordinator to replicate. The fields are those of a
+/// replica_answer of the kind `committed`.
+struct committed_write {
+  /// False if the coordinator expects no such response.
+  bool is_set = false;
+  core::shared_bytes bytes;
+  core::dot dot;
+  uint64_t stamp = 0;
+  bool contested = false;
+  bool executed = false;
+  std::string text;
+};
+
+/// A set of key hashes that may also report keys that were never added.
+class key_sketch {
+public:
+  void add(uint64_t hash) {
+    bits_[hash % size] = true;
+  }
+  bool may_contain(uint64_t hash) const {
+    return bits_[hash % size];
+  }
+  void clear() {
+    bits_.reset();
+  }
+
+private:
+  static constexpr size_t size = 2048;
+
+  std::bitset<size> bits_;
+};
 
 /// The responses to one write. A function that fills this in returns a
 /// storage::status, and any status other than `ok` rolls back the whole batch.
 struct write_outcome {
-  /// For puts and restores: sent right after the commit, so that replication
-  /// overlaps with the flush.
-  replica_answer committed;
-  /// Sent after the flush, or immediately if it is an error.
-  replica_answer durable;
-  uint64_t key_hash = 0;
+  /// Sent right after the commit, so that replication overlaps with the flush.
+  committed_write committed;
+  /// Replaces the plain acknowledgement. Sent after the flush, or immediately
+  /// if it is an error.
+  std::optional<replica_answer> response;
+  /// For the plain acknowledgement.
+  bool contested = false;
   /// The size of the record that the write has stored or returned. It can be
   /// far larger than the request.
   size_t record_bytes = 0;
@@ -80,9 +133,16 @@ struct write_outcome {
   /// not remember assigning. The shard must start a new incarnation.
   bool lost_dots = false;
 
+  /// Starts a `response`.
+  replica_answer& respond(uint64_t id, answer_kind kind) {
+    auto& result = response.emplace();
+    result.id = id;
+    result.kind = kind;
+    return result;
+  }
   /// Rejects this write only; the batch continues.
   storage::status reject(replica_answer error) {
-    durable = std::move(error);
+    response = std::move(error);
     return storage::status::ok;
   }
   /// Sets `lost_dots` and fails the batch.

@@ -62,14 +62,6 @@ core::group_slot slot_of(const std::string& key) {
 
 } // namespace
 
-const shard_trees::slot_tree* shard_trees::find(uint32_t group,
-                                                uint16_t slot) const {
-  for (const auto& x : groups_)
-    if (x.group == group)
-      return x.slots[slot - first_];
-  return nullptr;
-}
-
 shard_trees::slot_tree& shard_trees::make(const core::group_slot& at) {
   COVEY_CHECK(is_mine(at.slot));
   auto i = std::find_if(groups_.begin(), groups_.end(), [&at](const auto& x) {
@@ -78,22 +70,21 @@ shard_trees::slot_tree& shard_trees::make(const core::group_slot& at) {
   if (i == groups_.end()) {
     groups_.push_back({at.group, {}});
     i = groups_.end() - 1;
-    i->slots.resize(end_ - first_);
-    totals_.bytes += i->slots.size() * sizeof(void*);
+    i->chunks.resize((end_ - first_ + chunk_slots - 1) / chunk_slots);
+    totals_.bytes += i->chunks.size() * sizeof(void*);
   }
-  auto& result = i->slots[at.slot - first_];
-  if (result == nullptr) {
-    result = &slots_.emplace_back();
-    totals_.bytes += sizeof(slot_tree);
+  if (auto& x = i->chunks[(at.slot - first_) / chunk_slots]; x == nullptr) {
+    x = std::make_unique<chunk>();
+    totals_.bytes += sizeof(chunk);
   }
-  return *result;
+  return *i->find(at.slot - first_);
 }
 
-void shard_trees::prefetch(std::string_view key) const {
-  storage::record_position at;
-  if (storage::parse_record_key(key, at) && is_mine(at.slot))
-    if (const auto* slot = find(at.group, at.slot))
-      __builtin_prefetch(slot, 1);
+void shard_trees::prefetch(const core::group_slot& at) const {
+  // Without a side effect, GCC removes all calls of this function.
+  asm volatile("");
+  if (const auto* slot = is_mine(at.slot) ? find(at.group, at.slot) : nullptr)
+    __builtin_prefetch(slot, 1);
 }
 
 void shard_trees::set_tree(slot_tree& slot, core::merkle_tree tree) {
@@ -137,11 +128,14 @@ status shard_trees::change_to(storage::session& session, std::string_view key,
   storage::record_position position;
   COVEY_CHECK(storage::parse_record_key(key, position));
   core::group_slot at{position.group, position.slot};
-  auto& slot = make(at);
+  auto* known = is_mine(at.slot) ? find(at.group, at.slot) : nullptr;
+  auto& slot = known != nullptr ? *known : make(at);
   if (slot.ready || slot.queued)
     changes_.push_back({at, &slot,
                         core::tree_key_hash(storage::named_part(key)), old,
-                        version, std::string{slot.queued ? key : ""}});
+                        version, slot.queued});
+  if (slot.queued)
+    late_keys_.emplace_back(key);
   if (slot.dirty || slot.marked)
     return status::ok;
   slot.marked = true;
@@ -152,9 +146,10 @@ status shard_trees::change_to(storage::session& session, std::string_view key,
 }
 
 void shard_trees::committed() {
-  for (auto& x : changes_) {
-    if (!x.key.empty())
-      note_late(x);
+  auto late_key = late_keys_.begin();
+  for (const auto& x : changes_) {
+    if (x.is_late)
+      note_late(x, std::move(*late_key++));
     if (!x.slot->ready)
       continue;
     auto& tree = x.slot->tree;
@@ -163,11 +158,13 @@ void shard_trees::committed() {
     totals_.records += tree.keys() - keys;
     if (tree.outgrown())
       enqueue(x.at, *x.slot);
-    auto bytes = tree.memory_bytes();
-    if (!x.version && tree.shrink())
+    if (x.version)
+      continue;
+    if (auto bytes = tree.memory_bytes(); tree.shrink())
       totals_.bytes += tree.memory_bytes() - bytes;
   }
   changes_.clear();
+  late_keys_.clear();
   for (auto* slot : marked_) {
     slot->marked = false;
     slot->dirty = true;
@@ -179,6 +176,7 @@ void shard_trees::committed() {
 
 void shard_trees::rolled_back() {
   changes_.clear();
+  late_keys_.clear();
   for (auto* slot : marked_)
     slot->marked = false;
   marked_.clear();
@@ -191,8 +189,8 @@ status shard_trees::save(shard_transaction& transaction) {
   return transaction.run([&] {
     auto result = status::ok;
     for (const auto& group : groups_)
-      for (size_t i = 0; i < group.slots.size() && result == status::ok; ++i) {
-        const auto* slot = group.slots[i];
+      for (size_t i = 0; i < end_ - first_ && result == status::ok; ++i) {
+        const auto* slot = group.find(i);
         // Another's row is as it should be.
         if (slot == nullptr || !slot->dirty || !slot->ready)
           continue;
@@ -216,8 +214,8 @@ status shard_trees::save(shard_transaction& transaction) {
 held_slots shard_trees::held() const {
   held_slots result;
   for (const auto& group : groups_)
-    for (size_t i = 0; i < group.slots.size(); ++i) {
-      const auto* slot = group.slots[i];
+    for (size_t i = 0; i < end_ - first_; ++i) {
+      const auto* slot = group.find(i);
       if (slot != nullptr && (!slot->ready || slot->tree.keys() > 0))
         result.slots.emplace_back(group.group,
                                   static_cast<uint16_t>(first_ + i));
@@ -370,12 +368,12 @@ void shard_trees::change::apply_to(core::merkle_tree& tree) const {
     tree.remove(key_hash, *old);
 }
 
-void shard_trees::note_late(change& x) {
-  if (reading_ && reading_->at == x.at && x.key <= reading_->position)
+void shard_trees::note_late(const change& x, std::string key) {
+  if (reading_ && reading_->at == x.at && key <= reading_->position)
     x.apply_to(reading_->tree);
-  else if (asked_ && x.key >= asked_->first
-           && (asked_->second.empty() || x.key < asked_->second))
-    late_[std::move(x.key)] = {x.key_hash, x.version};
+  else if (asked_ && key >= asked_->first
+           && (asked_->second.empty() || key < asked_->second))
+    late_[std::move(key)] = {x.key_hash, x.version};
 }
 
 std::optional<key_range> shard_trees::next_range() const {

@@ -14,10 +14,11 @@
 #include "covey/messages/trees.hpp"
 #include "covey/storage/engine.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -54,8 +55,8 @@ public:
   bool load(shard_transaction& transaction, const shard_trees_config& config,
             node_context_ptr node);
 
-  /// `changed` may come for this key: fetches what it will need.
-  void prefetch(std::string_view key) const;
+  /// `changed` may come for this slot: fetches what it will need.
+  void prefetch(const core::group_slot& at) const;
   /// The record of `key` is `r` from this transaction on; it was of version
   /// `old`, or there was none.
   storage::status changed(storage::session& session, std::string_view key,
@@ -105,10 +106,20 @@ private:
     /// To be read anew: not ready, or outgrown.
     bool queued = false;
   };
+  /// Neighbouring slots share a pointer, so that all pointers stay in the
+  /// processor's cache.
+  static constexpr size_t chunk_slots = 16;
+  using chunk = std::array<slot_tree, chunk_slots>;
   struct group_trees {
     uint32_t group = 0;
-    /// By slot, from the first one of the shard.
-    std::vector<slot_tree*> slots;
+    /// From the first slot of the shard. Null until a slot is used.
+    std::vector<std::unique_ptr<chunk>> chunks;
+
+    /// `index` counts from the first slot of the shard.
+    slot_tree* find(size_t index) const {
+      const auto& x = chunks[index / chunk_slots];
+      return x != nullptr ? &(*x)[index % chunk_slots] : nullptr;
+    }
   };
   /// A slot of which a part was read. Writes to that part count here.
   struct reading {
@@ -124,8 +135,8 @@ private:
     /// Nothing where there was, or is, no record.
     std::optional<uint64_t> old;
     std::optional<uint64_t> version;
-    /// Of a slot that is to be read: the whole key.
-    std::string key;
+    /// The slot is to be read, and the next of `late_keys_` is the key.
+    bool is_late = false;
 
     void apply_to(core::merkle_tree& tree) const;
   };
@@ -150,13 +161,19 @@ private:
   bool is_mine(uint32_t slot) const {
     return slot >= first_ && slot < end_;
   }
-  const slot_tree* find(uint32_t group, uint16_t slot) const;
+  /// Null, or as good as null, for a slot that was never used.
+  slot_tree* find(uint32_t group, uint16_t slot) const {
+    for (const auto& x : groups_)
+      if (x.group == group)
+        return x.find(slot - first_);
+    return nullptr;
+  }
   slot_tree& make(const core::group_slot& at);
   void set_dirty(const core::group_slot& at);
   void enqueue(const core::group_slot& at, slot_tree& slot);
   void set_tree(slot_tree& slot, core::merkle_tree tree);
   /// What was written to a slot that is to be read.
-  void note_late(change& x);
+  void note_late(const change& x, std::string key);
   /// Counts what `rows` and `late_` say of the slot of `x`, up to its position;
   /// `whole`: all.
   void add_rows(reading& x, const std::vector<tree_row>& rows, bool whole);
@@ -169,10 +186,9 @@ private:
   uint32_t first_ = 0;
   uint32_t end_ = 0;
   std::vector<group_trees> groups_;
-  /// Of all groups; they keep their addresses.
-  std::deque<slot_tree> slots_;
   /// Of the open transaction.
   std::vector<change> changes_;
+  std::vector<std::string> late_keys_;
   std::vector<slot_tree*> marked_;
   /// To be read anew.
   std::set<core::group_slot> queue_;

@@ -4,7 +4,6 @@
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/leaderless/mergeable/key_expiry.hpp"
-#include "covey/core/leaderless/repair/purge.hpp"
 
 #include <algorithm>
 
@@ -43,7 +42,8 @@ bool slot_watermarks::load(storage::session& session, uint32_t shard,
         return;
       if (auto* x = find(at)) {
         core::byte_reader in{value};
-        x->watermark_ms = x->kept_ms = in.u64();
+        x->kept_ms = in.u64();
+        raise(*x, x->kept_ms);
         if (in.remaining() > 0)
           x->postponed_until_ms = in.u64();
       }
@@ -125,7 +125,7 @@ void slot_watermarks::raise(const watermark_list& proven) {
   COVEY_CHECK(kept_.empty());
   for (const auto& known : proven.slots)
     if (auto* x = find({known.group, known.slot}))
-      x->watermark_ms = std::max(x->watermark_ms, known.watermark_ms);
+      raise(*x, known.watermark_ms);
   for (const auto& known : proven.checked)
     if (auto* x = find({known.group, known.slot}))
       x->horizon.checked(known.watermark_ms, proven.lag_ms);
@@ -133,11 +133,16 @@ void slot_watermarks::raise(const watermark_list& proven) {
   publish();
 }
 
+void slot_watermarks::raise(entry& x, uint64_t watermark_ms) {
+  x.watermark_ms = std::max(x.watermark_ms, watermark_ms);
+  highest_ms_ = std::max(highest_ms_, watermark_ms);
+}
+
 void slot_watermarks::raise_all(uint64_t watermark_ms) {
   COVEY_CHECK(kept_.empty());
   for (auto& group : groups_)
     for (auto& x : group.slots)
-      x.watermark_ms = std::max(x.watermark_ms, watermark_ms);
+      raise(x, watermark_ms);
   quiet_until_ms_ = 0;
 }
 

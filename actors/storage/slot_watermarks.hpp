@@ -7,6 +7,7 @@
 #include "covey/core/cluster/ring/group_slot.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/leaderless/repair/expiry_horizon.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -46,6 +47,12 @@ public:
 
   /// Zero: nothing may be purged.
   uint64_t of(const core::group_slot& at) const;
+  /// The watermark, or zero if those of all slots are below the timestamp. That
+  /// is true of nearly every write, and saves it a cache miss.
+  uint64_t of_unless_below(const core::group_slot& at,
+                           uint64_t stamp_us) const {
+    return highest_ms_ * core::us_per_ms < stamp_us ? 0 : of(at);
+  }
   /// The watermark, or zero while purging of the slot is postponed.
   uint64_t purge_limit_of(const core::group_slot& at);
   /// Entries of mergeable keys that expired before this time may be removed.
@@ -102,6 +109,7 @@ private:
   /// Null for slots of other shards and groups that nobody uses.
   entry* find(const core::group_slot& at);
   storage::status save(storage::session& session, const core::group_slot& at);
+  void raise(entry& x, uint64_t watermark_ms);
   bool is_due(const entry& x, uint64_t now_ms) const;
   void publish() const;
 
@@ -111,6 +119,8 @@ private:
   uint32_t first_ = 0;
   uint32_t end_ = 0;
   std::vector<group_entries> groups_;
+  /// No watermark is higher.
+  uint64_t highest_ms_ = 0;
   /// Where `next_due` continues.
   size_t group_ = 0;
   size_t slot_ = 0;

@@ -229,7 +229,9 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
       scheduler_.enqueue(std::move(ops));
     },
     [this](view_atom, view_ptr& next) {
+      scheduler_.run_arrivals();
       adopt(std::move(next));
+      scheduler_.view_changed();
     },
     [this](flushed_atom, uint64_t sequence) {
       scheduler_.flushed(sequence);

@@ -42,7 +42,7 @@ struct sweeper::tick_budget {
 
   bool spent() const {
     return rows >= max_rows || bytes >= max_swept_bytes
-           || (rows % 64 == 63 && node.wall_us() >= end_us);
+           || (rows % 64 == 63 && node.exact_us() >= end_us);
   }
 };
 
@@ -107,7 +107,7 @@ void sweeper::sweep(bool plans_more) {
   const auto& node = *context_.node;
   auto now_ms = context_.expiry_clock_ms();
   tick_budget budget{node, check_backlog(),
-                     node.wall_us() + context_.config.purge_us_per_tick};
+                     node.exact_us() + context_.config.purge_us_per_tick};
   std::vector<row_change> changes;
   while (!budget.spent() && (!cursors_.empty() || (plans_more && plan_slot())))
     // A failed scan is retried at the next tick.
@@ -224,10 +224,10 @@ bool sweeper::commit(const std::vector<row_change>& changes) {
 status sweeper::apply(const row_change& change) {
   if (!change.record.empty()) {
     auto record = core::decode_record(change.record).value();
-    return change.ends_version
-             ? records_.store(change.key, change.version, record)
-             : records_.rewrite(change.key, change.version, record,
-                                change.record);
+    return change.ends_version ? records_.store(storage::with_hash(change.key),
+                                                change.version, record)
+                               : records_.rewrite(change.key, change.version,
+                                                  record, change.record);
   }
   // Storing the watermark with the purge keeps older writes out after a crash.
   auto result = watermarks_.keep(transaction_.session(), change.at);

@@ -18,7 +18,7 @@ struct waiting_request {
   uint64_t since_us = 0;
 };
 
-/// Limits and counts the operations in one queue, and repeats the replica's
+/// Limits and counts the operations in one queue, and repeats the gate's
 /// checks when they leave it. An operation that has waited is thus treated as
 /// if it had only just arrived. Functions that reject an operation add its
 /// error to `ready`.

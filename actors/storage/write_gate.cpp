@@ -32,8 +32,8 @@ void write_gate::tick() {
   context_.node->disk.room = context_.config.engine->disk_room();
 }
 
-void write_gate::admit(std::vector<shard_request>& batch,
-                       uint64_t unflushed_bytes, answer_groups& ready) {
+void write_gate::admit(std::vector<located_op>& batch, uint64_t unflushed_bytes,
+                       answer_groups& ready) {
   if (unflushed_bytes > context_.config.max_unflushed_bytes) {
     for (const auto& request : batch)
       ready.add(
@@ -45,9 +45,9 @@ void write_gate::admit(std::vector<shard_request>& batch,
     batch.clear();
   } else if (disk_full_) {
     auto is_low = context_.config.engine->reserve_is_low();
-    for (auto& request : std::exchange(batch, {})) {
-      if (core::fits_full_disk(space_use_of(request.op), is_low)) {
-        batch.push_back(std::move(request));
+    for (const auto& request : std::exchange(batch, {})) {
+      if (core::fits_full_disk(space_use_of(request), is_low)) {
+        batch.push_back(request);
         continue;
       }
       log_rejection(status::disk_full);
@@ -59,8 +59,9 @@ void write_gate::admit(std::vector<shard_request>& batch,
   }
 }
 
-core::space_use write_gate::space_use_of(const replica_op& op) {
+core::space_use write_gate::space_use_of(const located_op& at) {
   using core::space_use;
+  const auto& op = at.op;
   // Promises and marks are small, and limited in number.
   if (op.is<replica_prepare>() || op.is<replica_release>()
       || op.is<replica_mark>())
@@ -80,12 +81,9 @@ core::space_use write_gate::space_use_of(const replica_op& op) {
                     : core::decode_record(op.payload());
   if (incoming && op.is<replica_hint>())
     return core::space_use_of_hint(*incoming);
-  std::string key;
-  auto at = locate(*context_.view, op, key);
   loaded_record stored;
   // The write will fail with its own error.
-  if (!incoming || records_.load(at.key, stored) != status::ok
-      || !stored.record)
+  if (!incoming || records_.load(at, stored) != status::ok || !stored.record)
     return space_use::none;
   if (transfer == nullptr)
     return core::space_use_of_delete(*stored.record);
@@ -105,7 +103,7 @@ void write_gate::log_rejection(status reason) {
   logged_ = reason;
 }
 
-void write_gate::reject(const std::vector<shard_request>& batch, status reason,
+void write_gate::reject(const std::vector<located_op>& batch, status reason,
                         answer_groups& ready) {
   auto full = reason == status::disk_full;
   context_.node->disk.full = full || disk_full_;

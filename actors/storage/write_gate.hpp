@@ -28,17 +28,17 @@ public:
 
   /// Removes the writes that must not run from `batch`, and adds their errors
   /// to `ready`. A full disk accepts what core::fits_full_disk allows.
-  void admit(std::vector<shard_request>& batch, uint64_t unflushed_bytes,
+  void admit(std::vector<located_op>& batch, uint64_t unflushed_bytes,
              answer_groups& ready);
   /// Adds an error to `ready` for each write of a batch that was not stored.
-  void reject(const std::vector<shard_request>& batch, storage::status reason,
+  void reject(const std::vector<located_op>& batch, storage::status reason,
               answer_groups& ready);
   /// Reports a successful batch, so that the next failure is logged again.
   void succeeded();
 
 private:
   /// Reads the stored record if the result depends on it.
-  core::space_use space_use_of(const replica_op& op);
+  core::space_use space_use_of(const located_op& at);
   /// Logs the first of a series of rejections.
   void log_rejection(storage::status reason);
 

@@ -84,7 +84,7 @@ CAF_TEST(
   test::load load{*client};
   CAF_REQUIRE(load.progress(200));
   for (const auto* child :
-       {"ticker", "peer-link/n2", "gateway", "coordinator/0", "replica/0"}) {
+       {"ticker", "peer-link/n2", "gateway", "coordinator/0"}) {
     CAF_MESSAGE("crash of " << child);
     auto before = cluster.restarts(0, child);
     crash(cluster.at(0), child);

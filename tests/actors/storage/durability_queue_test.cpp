@@ -13,11 +13,11 @@ namespace {
 
 struct fixture : test::shard_parts_fixture {
   void respond(uint64_t key_hash, answer_kind kind = answer_kind::durable) {
-    replica_answer answer;
+    auto at = located(replica_verb::read, "k");
+    at.key.hash = key_hash;
+    auto& answer = durability.respond(at, ready);
     answer.id = key_hash;
     answer.kind = kind;
-    durability.respond(key_hash, make(replica_verb::read, "k"),
-                       std::move(answer), ready);
   }
 };
 
@@ -39,6 +39,28 @@ CAF_TEST(a response waits for the last commit of its own key) {
   CAF_CHECK(take_ready().empty());
   durability.flushed(2, ready);
   CAF_CHECK_EQUAL(take_ready().size(), 2u);
+}
+
+CAF_TEST(an acknowledgement waits for its commit and delays reads of its key) {
+  auto write = located(replica_verb::write, "k");
+  durability.written(1, write.key.hash, 10);
+  respond(7);
+  CAF_CHECK_EQUAL(take_ready().size(), 1u);
+  durability.acknowledge(
+    2, {play_asker().handle, write.op, write.keyspace, write.key}, 10, true);
+  durability.flushed(1, ready);
+  respond(write.key.hash, answer_kind::record);
+  CAF_CHECK(take_ready().empty());
+  durability.flushed(2, ready);
+  std::vector<replica_answer> answers;
+  ready.take_all([&answers](const auto&, auto group) {
+    answers.push_back(std::move(group.at(0)));
+  });
+  CAF_REQUIRE_EQUAL(answers.size(), 2u);
+  CAF_CHECK(answers[0].id == write.op.id && answers[0].contested);
+  CAF_CHECK(answers[0].kind == answer_kind::durable);
+  CAF_CHECK(answers[1].kind == answer_kind::record);
+  CAF_CHECK_EQUAL(durability.unflushed_bytes(), 0u);
 }
 
 CAF_TEST(a slow flush fails an expired read but acknowledges a write) {

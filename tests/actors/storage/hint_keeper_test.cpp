@@ -35,13 +35,13 @@ struct fixture : test::shard_parts_fixture {
 CAF_TEST_FIXTURE_SCOPE(hint_keeper_tests, fixture)
 
 CAF_TEST(a hint without a record refers to the stored record) {
-  CAF_CHECK(store_hint("").durable.kind == answer_kind::durable);
+  CAF_CHECK(!store_hint("").response);
   CAF_REQUIRE(store(key_of("k"), record_of("v")) == status::ok);
   CAF_CHECK(page().rows.at(0).record == encoded("v"));
 }
 
 CAF_TEST(a malformed hint is not stored) {
-  CAF_CHECK(store_hint("corrupt").durable.code == errc::bad_message);
+  CAF_CHECK(store_hint("corrupt").response.value().code == errc::bad_message);
   CAF_CHECK(page().rows.empty());
 }
 

@@ -40,9 +40,10 @@ CAF_TEST(siblings are limited by size and by number) {
   context.config.max_siblings = 2;
   context.config.max_record_bytes = 500;
   put("a");
-  CAF_CHECK(put(std::string(500, 'x')).durable.code == errc::too_many_siblings);
+  CAF_CHECK(put(std::string(500, 'x')).response.value().code
+            == errc::too_many_siblings);
   put("b");
-  CAF_CHECK(put("c").durable.code == errc::too_many_siblings);
+  CAF_CHECK(put("c").response.value().code == errc::too_many_siblings);
   CAF_CHECK_EQUAL(values_of("k").size(), 2u);
 }
 

@@ -16,7 +16,7 @@ struct fixture : test::shard_parts_fixture {
     store(key_of("k"), record_of("value"));
   }
   replica_answer serve_one() {
-    reads.serve(ready);
+    reads.begin_turn(ready);
     auto answers = take_ready();
     CAF_REQUIRE_EQUAL(answers.size(), 1u);
     return std::move(answers[0]);
@@ -31,9 +31,12 @@ CAF_TEST_FIXTURE_SCOPE(read_queue_tests, fixture)
 
 CAF_TEST(reads over the byte limit wait and can expire) {
   context.config.read_bytes_per_turn = 1;
-  reads.push(make(replica_verb::read, "k"));
-  reads.push(make(replica_verb::read, "k"));
-  CAF_CHECK(serve_one().bytes == encoded("value"));
+  reads.begin_turn(ready);
+  reads.serve(located(replica_verb::read, "k"), ready);
+  reads.serve(located(replica_verb::read, "k"), ready);
+  auto answers = take_ready();
+  CAF_REQUIRE_EQUAL(answers.size(), 1u);
+  CAF_CHECK(answers[0].bytes == encoded("value"));
   pass_ms(2'000);
   CAF_CHECK(serve_one().code == errc::deadline_expired);
   CAF_CHECK(reads.empty());

@@ -38,8 +38,10 @@ CAF_TEST(a failed read or a corrupt record is not an absent key) {
   });
   loaded_record loaded;
   engine.fail_reads(1);
-  CAF_CHECK(records.load(key_of("k"), loaded) == status::failed);
-  CAF_REQUIRE(records.load(key_of("k"), loaded) == status::ok);
+  CAF_CHECK(records.load(located(replica_verb::read, "k"), loaded)
+            == status::failed);
+  CAF_REQUIRE(records.load(located(replica_verb::read, "k"), loaded)
+              == status::ok);
   CAF_CHECK(!loaded.record);
 }
 

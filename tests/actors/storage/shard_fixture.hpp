@@ -60,6 +60,9 @@ struct shard_fixture : node_fixture {
   shard_fixture()
     : disk(std::make_shared<storage::memory_disk>()), flusher(play_flusher()),
       asker(play_asker()) {
+    // Most tests write several times before they flush.
+    config.max_flush_wait_us = 0;
+    config.checks_placement = false;
     start();
   }
 

@@ -4,6 +4,7 @@
 
 #include "covey/actors/storage/durability_queue.hpp"
 #include "covey/actors/storage/hint_keeper.hpp"
+#include "covey/actors/storage/intake/arrivals.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/tests/actors/fixture.hpp"
 #include "covey/tests/storage/memory_engine.hpp"
@@ -43,19 +44,27 @@ struct shard_parts_fixture : node_fixture {
                      const std::string& bytes = {}) {
     return {{}, operation(verb, key, bytes)};
   }
+  located_op located(replica_op op) {
+    return kept.keep({{}, std::move(op)});
+  }
+  located_op located(replica_verb verb, const std::string& key,
+                     const std::string& bytes = {}) {
+    return located(operation(verb, key, bytes));
+  }
   std::string key_of(const std::string& key) {
     return storage_key_of(*view, operation(replica_verb::read, key));
   }
   /// Stores a record under a storage key that is not in use.
   status store(const std::string& key, const core::record& record) {
     return transaction.run([&] {
-      return records.store(key, std::nullopt, record);
+      return records.store(storage::with_hash(key), std::nullopt, record);
     });
   }
   /// The concatenated values of a key, or "none".
   std::string values_of(const std::string& key) {
     loaded_record loaded;
-    CAF_REQUIRE(records.load(key_of(key), loaded) == status::ok);
+    CAF_REQUIRE(records.load(located(replica_verb::read, key), loaded)
+                == status::ok);
     std::string result = loaded.bytes.empty() ? "none" : "";
     for (const auto& sibling : loaded.record.value().siblings)
       result += sibling.value;
@@ -68,9 +77,8 @@ struct shard_parts_fixture : node_fixture {
                                                 write_outcome&),
                         const replica_op& op) {
     write_outcome out;
-    std::string key;
     transaction.run_counted([&] {
-      return (part.*handler)(locate(*view, op, key), op.as<Body>(), out);
+      return (part.*handler)(located(op), op.as<Body>(), out);
     });
     return out;
   }
@@ -90,6 +98,7 @@ struct shard_parts_fixture : node_fixture {
 
   storage::memory_engine engine{std::make_shared<storage::memory_disk>()};
   shard_context context = make_context();
+  arrivals kept{context};
   shard_transaction transaction{engine.open_session(), 0};
   shard_metadata metadata{context, transaction};
   record_store records{context, transaction, metadata};

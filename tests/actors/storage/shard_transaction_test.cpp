@@ -72,9 +72,11 @@ CAF_TEST(a counted transaction without changes skips the commit) {
 
 CAF_TEST(a failed body keeps only the parts that it committed) {
   auto result = transaction.run([this] {
-    records.store(key_of("a"), std::nullopt, record_of("v"));
+    records.store(storage::with_hash(key_of("a")), std::nullopt,
+                  record_of("v"));
     transaction.commit_and_continue();
-    records.store(key_of("b"), std::nullopt, record_of("v"));
+    records.store(storage::with_hash(key_of("b")), std::nullopt,
+                  record_of("v"));
     return status::failed;
   });
   CAF_CHECK(result == status::failed);

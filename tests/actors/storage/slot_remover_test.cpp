@@ -14,10 +14,9 @@ namespace {
 struct fixture : test::shard_parts_fixture {
   slot_removal fill_slot_of(const std::string& key, size_t rows) {
     auto op = operation(replica_verb::put, key, "", "pair");
-    std::string buffer;
-    auto at = locate(*view, op, buffer);
+    auto at = located(op);
     for (size_t i = 0; i < rows; ++i)
-      store(at.key + std::to_string(i), record_of("v"));
+      store(std::string{at.key.bytes} + std::to_string(i), record_of("v"));
     return {at.keyspace.group, op.slot};
   }
 

@@ -1,9 +1,11 @@
-#define CAF_SUITE actors.replica
+// Which operations a shard may execute.
 
-#include "covey/actors/coordinator/replica.hpp"
+#define CAF_SUITE actors.replica_gate
+
+#include "covey/actors/storage/intake/replica_gate.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
-namespace replica_test {
+namespace replica_gate_test {
 
 using namespace covey;
 
@@ -11,21 +13,22 @@ namespace {
 
 struct fixture : test::node_fixture {
   fixture() {
-    become(0, 4);
-    config.shard = 1;
-    config.max_key_bytes = 16;
-    aut
-      = keep(sys.spawn(replica, config, node_context_ptr{node}, shard.handle));
-    sched.run();
     key = key_where("default", [](const auto&) {
       return true;
     });
     for (size_t n = 0; !ours(key); ++n)
       key = key_at_home("default", n);
   }
+  shard_context make_context() {
+    become(0, 4);
+    shard_context result{{}, node, view};
+    result.config.shard = 1;
+    result.config.max_key_bytes = 16;
+    return result;
+  }
   bool ours(const std::string& k) const {
     return core::shard_of(core::slot_of(k, false), node->shards)
-           == config.shard;
+           == context.config.shard;
   }
   replica_op read(const std::string& ks = "default") {
     return operation(replica_verb::read, key, {}, ks);
@@ -37,37 +40,46 @@ struct fixture : test::node_fixture {
     return op;
   }
   void ask(std::vector<replica_op> ops) {
-    tell(aut, replica_ops{asker.handle, std::move(ops)});
+    replica_ops message{{}, std::move(ops)};
+    answer_groups ready;
+    gate.admit(message, ready);
+    admitted.insert(admitted.end(), message.ops.begin(), message.ops.end());
+    ready.take_all([this](const auto&, const auto& group) {
+      answers.insert(answers.end(), group.begin(), group.end());
+    });
   }
-  /// Why `op` alone is refused; none if it went to the shard.
+  void adopt(view_ptr next) {
+    context.view = std::move(next);
+    for (auto& held : gate.view_changed())
+      ask(std::move(held.ops));
+  }
+  /// Why `op` alone is refused; none if it is admitted.
   errc verdict(const replica_op& op) {
-    asker.answers.clear();
-    shard.ops.clear();
+    answers.clear();
+    admitted.clear();
     ask({op});
-    CAF_REQUIRE_EQUAL(asker.answers.size() + shard.ops.size(), 1u);
-    if (asker.answers.empty())
+    CAF_REQUIRE_EQUAL(answers.size() + admitted.size(), 1u);
+    if (answers.empty())
       return errc::none;
-    CAF_CHECK_EQUAL(asker.answers[0].id, op.id);
-    CAF_CHECK(asker.answers[0].kind == answer_kind::failed);
-    return asker.answers[0].code;
+    CAF_CHECK_EQUAL(answers[0].id, op.id);
+    CAF_CHECK(answers[0].kind == answer_kind::failed);
+    return answers[0].code;
   }
 
-  replica_config config;
-  test::played_shard& shard = play_shard();
-  test::played_asker& asker = play_asker();
-  replica_actor aut;
+  shard_context context = make_context();
+  replica_gate gate{context};
+  std::vector<replica_op> admitted;
+  std::vector<replica_answer> answers;
   std::string key;
 };
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(replica_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(replica_gate_tests, fixture)
 
-CAF_TEST(what belongs here goes to the shard with whoever asked) {
+CAF_TEST(what belongs here is admitted) {
   CAF_CHECK_EQUAL(verdict(read()), errc::none);
-  CAF_REQUIRE_EQUAL(shard.ops.size(), 1u);
-  CAF_CHECK_EQUAL(shard.ops[0].key, key);
-  CAF_CHECK(shard.from == asker.handle);
+  CAF_CHECK_EQUAL(admitted.at(0).key, key);
   CAF_CHECK_EQUAL(verdict(operation(replica_verb::write, key, "record")),
                   errc::none);
   CAF_CHECK_EQUAL(verdict(operation(replica_verb::put, key, "value")),
@@ -80,13 +92,11 @@ CAF_TEST(the refused are answered and the rest goes on in order) {
   late.deadline_us = now_us - 1;
   auto last = read();
   ask({first, late, last});
-  CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
-  CAF_CHECK_EQUAL(asker.answers[0].id, late.id);
-  CAF_REQUIRE_EQUAL(asker.froms.size(), 1u);
-  CAF_CHECK_EQUAL(asker.froms[0], node->self);
-  CAF_REQUIRE_EQUAL(shard.ops.size(), 2u);
-  CAF_CHECK_EQUAL(shard.ops[0].id, first.id);
-  CAF_CHECK_EQUAL(shard.ops[1].id, last.id);
+  CAF_REQUIRE_EQUAL(answers.size(), 1u);
+  CAF_CHECK_EQUAL(answers[0].id, late.id);
+  CAF_REQUIRE_EQUAL(admitted.size(), 2u);
+  CAF_CHECK_EQUAL(admitted[0].id, first.id);
+  CAF_CHECK_EQUAL(admitted[1].id, last.id);
 }
 
 CAF_TEST(an earlier epoch is stale only where homes have changed) {
@@ -95,14 +105,14 @@ CAF_TEST(an earlier epoch is stale only where homes have changed) {
   auto unchanged = next_view([&](core::epoch& e) {
     e.keyspaces.push_back(make_keyspace("zebras", 3));
   });
-  tell(aut, view_atom::value, unchanged);
+  adopt(unchanged);
   CAF_CHECK_EQUAL(verdict(op), errc::none);
   // One of its homes goes.
   auto moved = next_view([&](core::epoch& e) {
     e.members[before[1]].state = core::member_state::removed;
     e.members.push_back(make_member("n4"));
   });
-  tell(aut, view_atom::value, moved);
+  adopt(moved);
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
   CAF_CHECK_EQUAL(node->worker.counters.stale_operations, 1u);
   op.epoch = moved->id();
@@ -114,7 +124,7 @@ CAF_TEST(a scan is stale if homes of one of its slots have changed) {
   auto moved = next_view([&](core::epoch& e) {
     e.members.push_back(make_member("n4"));
   });
-  tell(aut, view_atom::value, moved);
+  adopt(moved);
   auto changed = [&](uint32_t slot) {
     return op.epoch
            < keyspace("default").changed_in(static_cast<uint16_t>(slot));
@@ -135,7 +145,7 @@ CAF_TEST(a stale put is refused) {
     e.members[home].state = core::member_state::removed;
     e.members.push_back(make_member("n4"));
   });
-  tell(aut, view_atom::value, moved);
+  adopt(moved);
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
 }
 
@@ -152,18 +162,19 @@ CAF_TEST(what is of a later epoch waits until the node knows it) {
     op->epoch = next->id();
   ask({first, late, fresh});
   ask({second});
-  CAF_CHECK(asker.answers.empty());
-  CAF_CHECK(shard.ops.empty());
+  CAF_CHECK(answers.empty());
+  CAF_CHECK(admitted.empty());
   CAF_CHECK_EQUAL(node->cluster.epochs_missed, 4u);
   now_us += 100;
-  tell(aut, view_atom::value, next);
-  CAF_REQUIRE_EQUAL(shard.ops.size(), 3u);
-  CAF_CHECK_EQUAL(shard.ops[0].id, first.id);
-  CAF_CHECK_EQUAL(shard.ops[1].id, fresh.id);
-  CAF_CHECK_EQUAL(shard.ops[2].id, second.id);
-  CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
-  CAF_CHECK_EQUAL(asker.answers[0].id, late.id);
-  CAF_CHECK_EQUAL(asker.answers[0].code, errc::deadline_expired);
+  adopt(next);
+  CAF_CHECK(node->cluster.moves.adopted[1] == next->id().number);
+  CAF_REQUIRE_EQUAL(admitted.size(), 3u);
+  CAF_CHECK_EQUAL(admitted[0].id, first.id);
+  CAF_CHECK_EQUAL(admitted[1].id, fresh.id);
+  CAF_CHECK_EQUAL(admitted[2].id, second.id);
+  CAF_REQUIRE_EQUAL(answers.size(), 1u);
+  CAF_CHECK_EQUAL(answers[0].id, late.id);
+  CAF_CHECK_EQUAL(answers[0].code, errc::deadline_expired);
 }
 
 CAF_TEST(when too much waits for an epoch more is refused) {
@@ -171,13 +182,13 @@ CAF_TEST(when too much waits for an epoch more is refused) {
   op.epoch.number = 2;
   std::vector<replica_op> many(4'096, op);
   ask(many);
-  CAF_CHECK(asker.answers.empty());
+  CAF_CHECK(answers.empty());
   CAF_CHECK_EQUAL(verdict(op), errc::behind);
   // Those that have given up make room.
   now_us = op.deadline_us + 1;
   op.deadline_us += 1'000'000;
   ask({op});
-  CAF_CHECK_EQUAL(asker.answers.size(), 1u);
+  CAF_CHECK_EQUAL(answers.size(), 1u);
 }
 
 CAF_TEST(a keyspace that the epoch lacks is unknown) {
@@ -251,4 +262,4 @@ CAF_TEST(a disk in doubt only stores what others send) {
 
 CAF_TEST_FIXTURE_SCOPE_END()
 
-} // namespace replica_test
+} // namespace replica_gate_test
