@@ -10,11 +10,10 @@ namespace covey {
 
 namespace {
 
-/// Whether `a` reports a newer epoch for which `r` must wait.
+/// Whether the failure `a` reports a newer epoch for which `r` must wait.
 bool needs_newer_epoch(const pending_request& r, const ticket& sent,
                        const replica_answer& a) {
-  if (a.kind != answer_kind::failed || a.code != errc::stale_epoch
-      || sent.purpose == op_purpose::local_hint)
+  if (a.code != errc::stale_epoch || sent.purpose == op_purpose::local_hint)
     return false;
   if (r.is<pending_put>())
     return r.as<pending_put>().committed() && !r.as<pending_put>().parked;
@@ -43,7 +42,7 @@ void add_lost_operations(const pending_request& r, uint8_t place,
 }
 
 /// Takes the operation out of a write that this node has not executed.
-client_op take_unexecuted_write(pending_request& r) {
+std::unique_ptr<client_op> take_unexecuted_write(pending_request& r) {
   if (r.is<early_put>())
     return std::move(r.as<early_put>().op);
   if (r.is<reading_put>())
@@ -51,6 +50,11 @@ client_op take_unexecuted_write(pending_request& r) {
   auto& put = r.as<forwarded_put>();
   r.maybe_written = r.maybe_written || put.awaited != 0;
   return std::move(put.op);
+}
+
+/// Most steps only wait, and need not be carried out.
+bool needs_action(const pending_request& r, next_step step) {
+  return step != next_step::wait || r.is<pending_scan>();
 }
 
 } // namespace
@@ -86,7 +90,8 @@ void coordinator_state::admit(const client_asker_actor& from, client_op& op) {
     return reject(errc::overloaded);
   r->own = t;
   r->from = from;
-  advance(*r, begin(*r, op));
+  if (auto step = begin(*r, op); needs_action(*r, step))
+    advance(*r, step);
 }
 
 next_step coordinator_state::begin(pending_request& r, client_op& op) {
@@ -96,7 +101,8 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   };
   r.id = op.id;
   r.verb = op.verb();
-  r.local = op.local;
+  if (!op.local.empty())
+    r.local = op.local;
   r.key = op.key;
   r.latest_only = op.latest_only;
   r.started_us = cx_.now_us;
@@ -107,9 +113,10 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   else
     r.records = op.as<client_read>().records;
   const auto* scan = op.find<client_scan>();
-  if (scan != nullptr)
-    r.slot = scan->slot;
-  if (!cx_.planner.locate(r, op.keyspace))
+  if (const auto* get = op.find<client_get>())
+    r.accepts_plain = get->accepts_plain && r.latest_only && !r.records;
+  auto slot = scan != nullptr ? scan->slot : op.key_slot;
+  if (!cx_.planner.locate(r, op.keyspace, slot))
     return reject(errc::unknown_keyspace);
   r.level = op.level;
   if (r.level.level == core::consistency_level::keyspace_default)
@@ -139,7 +146,7 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   if (!may_build_on_disk(disk, cx_.config.planted))
     return write->forwarded ? reject(errc::disk_lost) : forwards_.start(r, op);
   auto executes_here
-    = r.list.is_home(cx_.node->self)
+    = cx_.router.is_replica(r.list)
         ? write->forwarded || !disk.full || may_use_reserve(*cx_.node, op)
         : write->forwarded && write->parked && !mergeable
             && cx_.router.own_place(r.list);
@@ -170,14 +177,11 @@ void coordinator_state::advance(pending_request& r, next_step step) {
       return;
     case next_step::replan:
       return advance(r, replan(r));
-    case next_step::forward: {
-      auto op = take_unexecuted_write(r);
-      return advance(r, forwards_.start(r, op));
-    }
-    case next_step::execute_as_fallback: {
-      auto op = take_unexecuted_write(r);
-      return advance(r, writes_.start(r, op, *cx_.planner.requirement(r)));
-    }
+    case next_step::forward:
+      return advance(r, forwards_.start(r, *take_unexecuted_write(r)));
+    case next_step::execute_as_fallback:
+      return advance(r, writes_.start(r, *take_unexecuted_write(r),
+                                      *cx_.planner.requirement(r)));
   }
 }
 
@@ -190,12 +194,15 @@ void coordinator_state::on_response(core::member_index from,
   if (r == nullptr || r->is<joined_get>())
     return;
   r->contested = r->contested || a.contested;
+  auto step = next_step::wait;
   if (sent.plan == r->plan)
-    return advance(*r, dispatch(*r, sent, a));
+    step = dispatch(*r, sent, a);
   // A durable write counts under any plan, unless `from` was only its relay.
-  if (r->is<pending_put>() && sent.purpose == op_purpose::request
-      && a.kind == answer_kind::durable)
-    advance(*r, writes_.on_earlier_ack(*r, from));
+  else if (r->is<pending_put>() && sent.purpose == op_purpose::request
+           && a.kind == answer_kind::durable)
+    step = writes_.on_earlier_ack(*r, from);
+  if (needs_action(*r, step))
+    advance(*r, step);
 }
 
 next_step coordinator_state::dispatch(pending_request& r, const ticket& sent,
@@ -204,13 +211,15 @@ next_step coordinator_state::dispatch(pending_request& r, const ticket& sent,
   if (sent.place >= r.list.size
       || (r.awaits_epoch && !r.is<pending_put>() && !r.is<forwarded_put>()))
     return next_step::wait;
-  if (needs_newer_epoch(r, sent, a)) {
-    ++cx_.node->cluster.epochs_missed;
-    return next_step::await_epoch;
+  if (a.kind == answer_kind::failed) {
+    if (needs_newer_epoch(r, sent, a)) {
+      ++cx_.node->cluster.epochs_missed;
+      return next_step::await_epoch;
+    }
+    if (a.code != errc::none && sent.place < r.home_count()
+        && sent.purpose != op_purpose::local_hint)
+      r.failures[sent.place] = a.code;
   }
-  if (a.kind == answer_kind::failed && a.code != errc::none
-      && sent.place < r.home_count() && sent.purpose != op_purpose::local_hint)
-    r.failures[sent.place] = a.code;
   if (r.is<pending_put>() || r.is<reading_put>())
     return writes_.on_response(r, sent, a);
   if (r.is<pending_get>())
@@ -294,9 +303,9 @@ next_step coordinator_state::replan(pending_request& r) {
     return r.is<pending_scan>() ? scans_.replan(r) : reads_.replan(r);
   r.next_plan();
   auto op = take_unexecuted_write(r);
-  auto& write = op.as<client_write>();
+  auto& write = op->as<client_write>();
   write.parked = write.parked && write.forwarded;
-  return begin(r, op);
+  return begin(r, *op);
 }
 
 void coordinator_state::adopt(view_ptr next) {
@@ -383,7 +392,11 @@ void coordinator_state::relay(replica_ops& ops) {
 
 void coordinator_state::flush() {
   using std::chrono::microseconds;
-  if (updates_.advance())
+  if (cx_.new_gets != 0)
+    cx_.node->worker.counters.gets += std::exchange(cx_.new_gets, 0);
+  if (cx_.new_puts != 0)
+    cx_.node->worker.counters.puts += std::exchange(cx_.new_puts, 0);
+  if (!updates_.runner().is_idle() && updates_.advance())
     self_->delayed_send(self_, microseconds{update_runner::pause_us},
                         go_atom::value);
   reads_.on_flush();
@@ -395,11 +408,11 @@ void coordinator_state::flush() {
                         microseconds(std::max(wait_us, cx_.config.hurry_us)),
                         hurry_atom::value);
   }
-  auto me = caf::actor_cast<replica_asker_actor>(self_);
   cx_.router.take_batches([&](core::member_index m, const replica_actor& to,
                               std::vector<replica_op> ops) {
     if (to != nullptr) {
-      self_->send(to, replica_ops{me, std::move(ops)});
+      self_->send(to, replica_ops{caf::actor_cast<replica_asker_actor>(self_),
+                                  std::move(ops)});
       return;
     }
     replica_answers lost{m, {}};
@@ -414,7 +427,7 @@ void coordinator_state::flush() {
 
 template <class Work>
 void coordinator_state::handle(Work work) {
-  cx_.now_us = cx_.node->wall_us();
+  cx_.read_clock();
   work();
   flush_when_idle(self_, flush_scheduled_, [this] {
     flush();
@@ -468,6 +481,7 @@ coordinator_actor::behavior_type coordinator_state::make_behavior() {
     },
     [this](go_atom) {
       flush_scheduled_ = false;
+      cx_.read_clock();
       flush();
     },
     [this](hurry_atom) {

@@ -12,7 +12,7 @@ namespace covey {
 next_step forward_path::start(pending_request& r, client_op& op) {
   ++cx_.node->worker.counters.forwards;
   auto& put = r.kind.emplace<forwarded_put>();
-  put.op = std::move(op);
+  put.op = std::make_unique<client_op>(std::move(op));
   auto is_replica = r.list.is_home(cx_.node->self);
   if (is_replica)
     put.sent |= core::only(*cx_.router.own_place(r.list));
@@ -37,7 +37,7 @@ next_step forward_path::start(pending_request& r, client_op& op) {
 
 bool forward_path::must_await_response(const pending_request& r) const {
   const auto& put = r.as<forwarded_put>();
-  return put.awaited != 0 && !cx_.may_repeat(r, put.op);
+  return put.awaited != 0 && !cx_.may_repeat(r, *put.op);
 }
 
 next_step forward_path::hedge(pending_request& r) {
@@ -63,7 +63,7 @@ forward_path::next_candidate(const pending_request& r,
     return std::nullopt;
   // Fallbacks must not bypass a live replica that has refused the write.
   const auto& put = r.as<forwarded_put>();
-  if (is_strict(put.op.as<client_write>(), *r.keyspace) || put.home_spoke)
+  if (is_strict(put.op->as<client_write>(), *r.keyspace) || put.home_spoke)
     return std::nullopt;
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (r.list[i] != cx_.node->self && cx_.router.takes_writes(r.list[i]))
@@ -81,9 +81,9 @@ forward_path::next_candidate(const pending_request& r,
 
 uint64_t forward_path::start_limit_us(const pending_request& r) const {
   const auto& put = r.as<forwarded_put>();
-  auto limit_us = put.op.as<client_write>().begin_by_us;
+  auto limit_us = put.op->as<client_write>().begin_by_us;
   if (auto tried = put.sent;
-      !cx_.may_repeat(r, put.op) || !next_candidate(r, tried))
+      !cx_.may_repeat(r, *put.op) || !next_candidate(r, tried))
     return limit_us;
   auto hedge_us = r.started_us + cx_.config.patience_us * (r.impatient + 1);
   return limit_us == 0 ? hedge_us : std::min(hedge_us, limit_us);
@@ -98,15 +98,15 @@ next_step forward_path::send_to(pending_request& r, uint8_t place) {
     return next_step::execute_as_fallback;
   }
   put.awaited |= core::only(place);
-  auto& write = put.op.as<client_write>();
+  auto& write = put.op->as<client_write>();
   write.repeated = maybe_written;
   write.parked = write.parked || place >= r.home_count();
-  put.op.epoch = r.view->id();
-  put.op.local = cx_.planner.local_to(r);
-  auto message = to_wire(put.op, *r.keyspace);
+  put.op->epoch = r.view->id();
+  put.op->local = cx_.planner.local_to(r);
+  auto message = to_wire(*put.op, *r.keyspace);
   message.set_begin_by_us(start_limit_us(r));
-  cx_.send(r, place, op_purpose::forward,
-           replica_forward{message.SerializeAsString()});
+  cx_.send<replica_forward>(r, place, op_purpose::forward).request
+    = message.SerializeAsString();
   return next_step::wait;
 }
 
@@ -135,7 +135,7 @@ next_step forward_path::on_response(pending_request& r, const ticket& sent,
     = result.code == errc::deadline_expired && cx_.now_us < r.deadline_us;
   auto may_retry = is_retryable(result.code) || result.code == errc::clock_skew
                    || missed_start;
-  if (result.maybe_written && !cx_.may_repeat(r, put.op))
+  if (result.maybe_written && !cx_.may_repeat(r, *put.op))
     may_retry = false;
   // A coordinator that has missed the quorum has already tried all replicas.
   if (may_retry && result.code != errc::quorum_not_met) {

@@ -50,9 +50,7 @@ bool hint_sender::assign(pending_request& r, core::home_set avoided) const {
   // A coordinating fallback stores hints for all replicas, and counts for one.
   put.absent = put.parked ? progress.all() : 0;
   auto use_self = put.parked;
-  for (uint8_t i = 0; i < r.home_count(); ++i) {
-    if (!core::contains(avoided, i))
-      continue;
+  for (auto i : core::places_in(avoided)) {
     progress.failed(i);
     auto place = std::exchange(use_self, false) ? *cx_.router.own_place(r.list)
                                                 : pick_fallback(r, i);
@@ -63,23 +61,25 @@ bool hint_sender::assign(pending_request& r, core::home_set avoided) const {
   return progress.possible();
 }
 
-void hint_sender::enqueue(core::member_index to, replica_op op) {
+replica_op& hint_sender::enqueue(core::member_index to,
+                                 const pending_request& r, uint8_t place,
+                                 op_purpose::type why) {
+  auto& op = add_to_batch(cx_.router.batch_for(to, r.slot));
+  r.address(op, place, why);
   // The replica needs the write even after the client's deadline.
   op.deadline_us = cx_.node->wall_us() + cx_.config.linger_us;
-  cx_.router.enqueue(to, std::move(op));
+  return op;
 }
 
 void hint_sender::send(const pending_request& r, uint8_t replica,
                        uint8_t place) {
-  replica_hint hint{{cx_.member(r, replica).id}, {}};
-  if (place == put_core::here) {
-    enqueue(cx_.node->self,
-            r.operation(replica, op_purpose::local_hint, std::move(hint)));
-    return;
-  }
-  hint.record = r.as<pending_put>().record();
-  enqueue(r.list[place],
-          r.operation(place, op_purpose::remote_hint, std::move(hint)));
+  missed_write missed{cx_.member(r, replica).id};
+  if (place == put_core::here)
+    enqueue(cx_.node->self, r, replica, op_purpose::local_hint).body
+      = replica_hint{missed, {}};
+  else
+    enqueue(r.list[place], r, place, op_purpose::remote_hint).body
+      = replica_hint{missed, r.as<pending_put>().record()};
 }
 
 bool hint_sender::take_slow_hint(core::member_index m) {
@@ -96,10 +96,7 @@ void hint_sender::cover_missing(pending_request& r) {
   auto& put = r.as<pending_put>();
   if (!put.committed())
     return;
-  auto missing = put.progress.unattended();
-  for (uint8_t i = 0; i < r.home_count(); ++i) {
-    if (!core::contains(missing, i))
-      continue;
+  for (auto i : core::places_in(put.progress.unattended())) {
     auto m = r.list[i];
     auto place = put.record().empty() ? put_core::here : pick_fallback(r, i);
     if (m == cx_.node->self && place == put_core::here) {
@@ -122,8 +119,8 @@ void hint_sender::mark_unsettled(const pending_request& r) {
   for (uint8_t i = 0; i < r.home_count() && put.committed(); ++i)
     if (core::contains(put.progress.unsettled(), i)
         && r.list[i] != cx_.node->self)
-      enqueue(cx_.node->self, r.operation(i, op_purpose::local_hint,
-                                          replica_mark{{cx_.member(r, i).id}}));
+      enqueue(cx_.node->self, r, i, op_purpose::local_hint).body
+        = replica_mark{{cx_.member(r, i).id}};
 }
 
 } // namespace covey

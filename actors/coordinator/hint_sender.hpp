@@ -31,7 +31,9 @@ private:
   /// Whether a hint at `place` counts towards the level instead of `replica`.
   bool counts(const pending_request& r, uint8_t replica, uint8_t place) const;
   bool take_slow_hint(core::member_index m);
-  void enqueue(core::member_index to, replica_op op);
+  /// Queues an operation about the member at `place`, for `to`.
+  replica_op& enqueue(core::member_index to, const pending_request& r,
+                      uint8_t place, op_purpose::type why);
 
   path_context& cx_;
   /// By member: limits the hints for a replica that is up but slow.

@@ -7,6 +7,8 @@
 #include "covey/actors/coordinator/replica_router.hpp"
 #include "covey/actors/coordinator/response_queue.hpp"
 
+#include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -39,6 +41,17 @@ struct path_context {
   path_context(const path_context&) = delete;
   path_context& operator=(const path_context&) = delete;
 
+  /// Reads the clock for a new message.
+  void read_clock() {
+    now_us = node->wall_us();
+    expired_ms_.reset();
+  }
+  /// What expires by this time has expired. Read at most once per message.
+  uint64_t expired_ms() const {
+    if (!expired_ms_)
+      expired_ms_ = node->expired_us() / 1000;
+    return *expired_ms_;
+  }
   /// The member at `place` in the preference list of `r`.
   const core::member& member(const pending_request& r, uint8_t place) const {
     return router.view()->at(r.list[place]);
@@ -49,10 +62,17 @@ struct path_context {
   /// Whether a write that may have been applied can be executed again. Entries
   /// of a mergeable key carry no request id that would reveal the duplicate.
   bool may_repeat(const pending_request& r, const client_op& write) const;
+  /// Queues an operation, and returns its body for the caller to fill in at
+  /// once.
   template <class Body>
-  void send(const pending_request& r, uint8_t place, op_purpose::type why,
-            Body body) {
-    router.enqueue(r.list[place], r.operation(place, why, std::move(body)));
+  Body& send(const pending_request& r, uint8_t place, op_purpose::type why) {
+    auto& op = add_to_batch(router.batch_for(r.list[place], r.slot));
+    r.address(op, place, why);
+    // A new operation is a read.
+    if constexpr (std::is_same_v<Body, replica_read>)
+      return op.as<Body>();
+    else
+      return op.emplace<Body>();
   }
   void respond(const pending_request& r, client_answer&& response) {
     responses.add(r.from, r.id, r.verb, std::move(response));
@@ -74,6 +94,12 @@ struct path_context {
   replica_router router;
   quorum_planner planner;
   response_queue responses;
+  /// Requests that the worker's counters do not include yet.
+  uint64_t new_gets = 0;
+  uint64_t new_puts = 0;
+
+private:
+  mutable std::optional<uint64_t> expired_ms_;
 };
 
 } // namespace covey

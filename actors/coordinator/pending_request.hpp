@@ -12,6 +12,7 @@
 #include <array>
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -50,12 +51,18 @@ struct pending_put {
   /// The local shard is assigning a version. Invariant: no other replica is
   /// sent the put in this phase, so a refusal means that nothing was written.
   struct executing {
-    client_op op;
+    /// With the request, this is enough to try again after a refusal.
+    client_put put;
+    /// Any other kind of write, instead of `put`.
+    std::unique_ptr<client_op> other;
   };
   /// Others may have read the version, so the put must reach all replicas.
   struct replicating {
     /// Invariant: empty once the client is answered and `held` is released.
     core::shared_bytes record;
+    /// As in client_answer.
+    core::shared_bytes reply{};
+    std::string context{};
   };
 
   pending_put(const core::requirement& need, bool strict, uint8_t homes)
@@ -66,13 +73,12 @@ struct pending_put {
   }
 
   /// Empty before the commit and after the response to the client.
-  core::shared_bytes record() const {
-    return committed() ? std::get<replicating>(phase).record
-                       : core::shared_bytes{};
+  const core::shared_bytes& record() const {
+    static const core::shared_bytes none;
+    return committed() ? std::get<replicating>(phase).record : none;
   }
 
   core::put_core progress;
-  std::variant<executing, replicating> phase;
   /// This node is a fallback, since no home can be reached.
   bool parked = false;
   /// The write adds no data, so a full replica also stores the earlier writes
@@ -85,18 +91,14 @@ struct pending_put {
   /// Until when a round may repeat the write if it is contested. After that,
   /// another node may have a copy of the request. 0: never.
   uint64_t reorder_by_us = 0;
-  /// The context for the client.
-  core::context seen;
-  std::vector<core::executed_request> seen_requests;
   uint64_t stamp = 0;
-  /// The encoded reply to a command in a mergeable keyspace.
-  std::string reply;
+  std::variant<executing, replicating> phase;
 };
 
 /// A write in a mergeable keyspace that waits for the records of other
 /// replicas.
 struct reading_put {
-  client_op op;
+  std::unique_ptr<client_op> op;
   core::replica_poll progress;
   core::home_set asked_first = 0;
   std::vector<std::string> records;
@@ -105,13 +107,13 @@ struct reading_put {
 /// A write that no path owns: it waits for an epoch or a replica, or is being
 /// passed from one path to another.
 struct early_put {
-  client_op op;
+  std::unique_ptr<client_op> op;
 };
 
 /// A put on its way to a home that coordinates it, or to a fallback if no home
 /// can be reached.
 struct forwarded_put {
-  client_op op;
+  std::unique_ptr<client_op> op;
   /// A replica has responded, so no fallback node may be used.
   bool home_spoke = false;
   /// The members that were sent the put, and those that may still respond.
@@ -125,12 +127,14 @@ struct pending_get {
               core::conflict_policy policy, core::get_core::memory reused = {})
     : progress(need, order, policy, std::move(reused)) {}
 
-  /// `reading`, then repairing, `answered` before or after that, `settled`.
-  core::get_core progress;
   /// The replicas that were asked first. Only their latency is recorded.
   core::home_set asked_first = 0;
+  /// A replica has refused or failed an operation.
+  bool has_met_failure = false;
   /// The gets that share these reads.
   std::vector<ticket> joined;
+  /// `reading`, then repairing, `answered` before or after that, `settled`.
+  core::get_core progress;
 };
 
 /// A get that shares the reads and the response of `leader`.
@@ -161,6 +165,9 @@ using request_kind
                  forwarded_put, pending_get, joined_get, pending_scan>;
 
 struct pending_request {
+  /// Not defaulted, or the request table would clear every byte first.
+  pending_request() {}
+
   template <class Kind>
   bool is() const {
     return std::holds_alternative<Kind>(kind);
@@ -180,17 +187,14 @@ struct pending_request {
   ticket ticket_for(uint8_t place, uint8_t purpose) const {
     return {own.index, own.generation, place, purpose, plan};
   }
-  /// An operation on this request's key, for the member at `place`.
-  template <class Body>
-  replica_op operation(uint8_t place, op_purpose::type why, Body body) const {
-    return {{std::move(body)},
-            ticket_for(place, why).pack(),
-            view->id(),
-            deadline_us,
-            keyspace->id,
-            slot,
-            false,
-            key};
+  /// Makes `op` an operation on this request's key, for the member at `place`.
+  void address(replica_op& op, uint8_t place, op_purpose::type why) const {
+    op.id = ticket_for(place, why).pack();
+    op.epoch = view->id();
+    op.deadline_us = deadline_us;
+    op.keyspace = keyspace->id;
+    op.slot = slot;
+    op.key = key;
   }
   /// Responses to the operations sent so far are ignored from now on.
   void next_plan() {
@@ -206,42 +210,43 @@ struct pending_request {
       COVEY_CHECK(!put->progress.answered() || put->record().empty());
   }
 
+  // The members that each response needs come first, to share cache lines.
   ticket own;
-  client_verb verb = client_verb::get;
-  /// A replica has reported the value as contested (core::is_contested).
-  bool contested = false;
-  /// client_op::latest_only.
-  bool latest_only = false;
-  /// client_op::records.
-  bool records = false;
-  /// The client, and its ID of the request.
-  client_asker_actor from;
-  uint64_t id = 0;
-  uint64_t started_us = 0;
-  uint64_t deadline_us = 0;
-  core::consistency level;
-  /// client_op::local.
-  std::string local;
-  core::key_bytes key;
-  /// For a scan, the first slot.
-  uint16_t slot = 0;
-  /// The view that it was planned under, which the coordinator keeps.
-  const core::cluster_view* view = nullptr;
-  const core::placed_keyspace* keyspace = nullptr;
-  /// The homes, and the fallbacks after them.
-  core::preference_list list;
   /// Counts the plans. Invariant: at most `ticket::max_plan`, to fit a ticket.
   uint8_t plan = 0;
   /// The request is planned again when a newer epoch or a replica arrives.
   bool awaits_epoch = false;
-  /// An earlier coordinator may have executed this put.
-  bool maybe_written = false;
-  /// How often the hedging delay has passed.
-  uint32_t impatient = 0;
-  /// By replica; `none` if the replica has succeeded or is awaited.
-  std::array<errc, core::put_core::max_homes> failures{};
+  /// A replica has reported the value as contested (core::is_contested).
+  bool contested = false;
+  client_verb verb = client_verb::get;
+  /// The homes, and the fallbacks after them.
+  core::preference_list list;
+  uint64_t started_us = 0;
+  uint64_t deadline_us = 0;
   /// Records and pages collected.
   core::answer_charge held;
+  /// The client, and its ID of the request.
+  client_asker_actor from;
+  uint64_t id = 0;
+  /// The view that it was planned under, which the coordinator keeps.
+  const core::cluster_view* view = nullptr;
+  const core::placed_keyspace* keyspace = nullptr;
+  /// By replica; `none` if the replica has succeeded or is awaited.
+  std::array<errc, core::put_core::max_homes> failures{};
+  core::consistency level;
+  /// How often the hedging delay has passed.
+  uint32_t impatient = 0;
+  /// For a scan, the first slot.
+  uint16_t slot = 0;
+  // As in client_op.
+  bool latest_only = false;
+  bool records = false;
+  bool accepts_plain = false;
+  /// An earlier coordinator may have executed this put.
+  bool maybe_written = false;
+  core::key_bytes key;
+  /// client_op::local.
+  std::string local;
   request_kind kind;
 };
 

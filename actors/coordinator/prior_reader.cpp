@@ -23,7 +23,8 @@ std::optional<next_step> prior_reader::start(pending_request& r, client_op& op,
   progress.answered(*cx_.router.own_place(r.list));
   auto possible = progress.is_possible();
   auto first = progress.ask();
-  r.kind = reading_put{std::move(op), std::move(progress), first, {}};
+  r.kind = reading_put{
+    std::make_unique<client_op>(std::move(op)), std::move(progress), first, {}};
   if (possible) {
     read_from(r, first);
     return proceed(r);
@@ -70,8 +71,8 @@ std::optional<next_step> prior_reader::proceed(pending_request& r) {
 
 void prior_reader::skip_doubted_replicas(pending_request& r) {
   auto& put = r.as<reading_put>();
-  if (!core::only_overwrites(*cx_.node->procedures, form_of(put.op),
-                             put.op.payload()))
+  if (!core::only_overwrites(*cx_.node->procedures, form_of(*put.op),
+                             put.op->payload()))
     return;
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (r.failures[i] == errc::disk_lost
@@ -107,9 +108,8 @@ next_step prior_reader::fail(const pending_request& r, errc code) {
 
 void prior_reader::read_from(const pending_request& r,
                              core::home_set replicas) {
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(replicas, i))
-      cx_.send(r, i, op_purpose::prior_read, replica_read{});
+  for (auto i : core::places_in(replicas))
+    cx_.send<replica_read>(r, i, op_purpose::prior_read);
 }
 
 } // namespace covey

@@ -32,15 +32,14 @@ quorum_planner::quorum_planner(const replica_router& router,
                                std::string data_centre, planted_bug planted)
   : router_(router), data_centre_(std::move(data_centre)), planted_(planted) {}
 
-bool quorum_planner::locate(pending_request& r, uint32_t keyspace) const {
-  r.view = router_.view().get();
-  r.keyspace = r.view->find_keyspace(keyspace);
-  if (r.keyspace == nullptr)
-    return false;
-  if (r.verb != client_verb::scan)
-    r.slot = core::slot_of(r.key, r.keyspace->hash_tags);
-  r.list = r.keyspace->at(r.slot);
-  return true;
+core::home_set quorum_planner::local_replicas(const pending_request& r) const {
+  if (router_.one_data_centre() && r.local.empty())
+    return core::first_homes(r.home_count());
+  core::home_set result = 0;
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (router_.view()->at(r.list[i]).data_centre == local_to(r))
+      result |= core::only(i);
+  return result;
 }
 
 std::optional<core::requirement>
@@ -69,16 +68,26 @@ const core::requirement* quorum_planner::requirement(const pending_request& r) {
     before = after;
   if (is_planted(planted_, planted_bug::write_one_set) && writes)
     after = before;
-  if (!router_.one_data_centre()) {
+  // These depend on the data centre of every replica.
+  if (!router_.one_data_centre()
+      && (r.level.level == core::consistency_level::each_quorum
+          || is_planted(planted_, planted_bug::local_elsewhere))) {
     uncached_ = compute(r, before, after);
     return uncached_ ? &*uncached_ : nullptr;
   }
-  auto [i, added]
-    = cache_.try_emplace({static_cast<uint32_t>(r.level.level), r.level.count,
-                          r.home_count(), before, after, r.list.former});
-  if (added)
-    i->second = compute(r, before, after);
-  return i->second ? &*i->second : nullptr;
+  // No list has that many replicas, and clients must not grow the cache.
+  auto count = std::min(r.level.count, core::max_replicas + 1);
+  auto local = counts_by_data_centre(r.level) ? local_replicas(r) : 0;
+  cache_key key{uint64_t{count} << 8 | static_cast<uint8_t>(r.level.level),
+                uint64_t{r.list.homes} << 56 | uint64_t{r.list.former} << 48
+                  | uint64_t{local} << 32 | before << 16 | after};
+  if (last_ == nullptr || last_->first != key) {
+    auto [i, added] = cache_.try_emplace(key);
+    if (added)
+      i->second = compute(r, before, after);
+    last_ = &*i;
+  }
+  return last_->second ? &*last_->second : nullptr;
 }
 
 bool quorum_planner::is_outdated(const pending_request& r) const {

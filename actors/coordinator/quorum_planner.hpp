@@ -6,10 +6,10 @@
 #include "covey/actors/coordinator/replica_router.hpp"
 #include "covey/actors/node/planted_bug.hpp"
 
-#include <array>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace covey {
 
@@ -23,13 +23,22 @@ public:
                  planted_bug planted);
 
   /// Sets view, keyspace, slot and replicas of `r` from the newest view. False
-  /// if the keyspace does not exist.
-  bool locate(pending_request& r, uint32_t keyspace) const;
+  /// if the keyspace does not exist. Without `slot`, it is that of the key.
+  bool locate(pending_request& r, uint32_t keyspace,
+              std::optional<uint16_t> slot = std::nullopt) const {
+    r.view = router_.view().get();
+    r.keyspace = router_.find_keyspace(keyspace);
+    if (r.keyspace == nullptr)
+      return false;
+    r.slot = slot ? *slot : core::slot_of(r.key, r.keyspace->hash_tags);
+    r.list = r.keyspace->at(r.slot);
+    return true;
+  }
   /// Null if the replicas can never meet the level. Valid until the next call.
   const core::requirement* requirement(const pending_request& r);
   /// Locates `r` again and returns its new requirement, or null.
   const core::requirement* relocate(pending_request& r) {
-    return locate(r, r.keyspace->id) ? requirement(r) : nullptr;
+    return locate(r, r.keyspace->id, r.slot) ? requirement(r) : nullptr;
   }
   /// The data centre that LOCAL levels refer to.
   const std::string& local_to(const pending_request& r) const {
@@ -43,6 +52,12 @@ public:
                       const char* state = "responded") const;
 
 private:
+  /// The level with its count, and the shape of the replica list.
+  using cache_key = std::pair<uint64_t, uint64_t>;
+  using cache = std::map<cache_key, std::optional<core::requirement>>;
+
+  /// The replicas in the data centre that LOCAL levels refer to.
+  core::home_set local_replicas(const pending_request& r) const;
   std::optional<core::requirement> compute(const pending_request& r,
                                            core::home_set before,
                                            core::home_set after) const;
@@ -50,8 +65,9 @@ private:
   const replica_router& router_;
   std::string data_centre_;
   planted_bug planted_;
-  /// By level and shape of the replica list, if there is one data centre.
-  std::map<std::array<uint32_t, 6>, std::optional<core::requirement>> cache_;
+  cache cache_;
+  /// The entry that was used last, which most requests use again.
+  const cache::value_type* last_ = nullptr;
   std::optional<core::requirement> uncached_;
 };
 

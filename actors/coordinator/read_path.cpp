@@ -23,7 +23,7 @@ std::vector<ticket> take_joined(pending_request& r) {
 } // namespace
 
 next_step read_path::start(pending_request& r, const core::requirement& need) {
-  ++cx_.node->worker.counters.gets;
+  ++cx_.new_gets;
   return join(r) ? next_step::wait : read(r, need);
 }
 
@@ -39,6 +39,7 @@ bool read_path::join(pending_request& r) {
   auto* leader = found ? requests_.find(*found) : nullptr;
   if (!is_reading(leader) || leader->keyspace != r.keyspace
       || leader->key != r.key || leader->latest_only != r.latest_only
+      || leader->accepts_plain != r.accepts_plain
       || leader->level.level != r.level.level
       || leader->level.count != r.level.count) {
     unsent_.add(hash, r.own);
@@ -57,66 +58,75 @@ next_step read_path::read(pending_request& r, const core::requirement& need) {
     reused = std::move(spare_.back());
     spare_.pop_back();
   }
-  auto& get = r.kind.emplace<pending_get>(
-    need, cx_.router.rank(r.list), r.keyspace->policy, std::move(reused));
-  get.joined = std::move(joined);
-  if (auto down = cx_.router.unreachable(r.list); !need.possible(down)) {
-    if (cx_.router.expects_replica(r.list, cx_.now_us))
-      return next_step::await_replicas;
-    auto reachable = core::first_homes(r.home_count()) & ~down;
-    auto a = error_response(
-      errc::unavailable, cx_.planner.explain(r, need, reachable, "reachable"));
-    a.needed = need.needed();
-    respond_all(r, std::move(a));
-    return next_step::finish;
-  }
-  auto action = get.progress.start();
+  auto order = cx_.router.rank(r.list);
+  auto& get = r.kind.emplace<pending_get>(need, order, r.keyspace->policy,
+                                          std::move(reused));
+  if (!joined.empty())
+    get.joined = std::move(joined);
+  if (order.size() < r.home_count())
+    if (auto step = refuse_unreachable(r, need))
+      return *step;
+  auto action
+    = get.progress.start(r.accepts_plain && !r.keyspace->is_mergeable());
   get.asked_first = action.read | action.digest;
   if (get.asked_first != 0)
     schedule_hedge(r);
   return act(r, action);
 }
 
+std::optional<next_step>
+read_path::refuse_unreachable(pending_request& r,
+                              const core::requirement& need) {
+  auto down = cx_.router.unreachable(r.list);
+  if (need.possible(down))
+    return std::nullopt;
+  if (cx_.router.expects_replica(r.list, cx_.now_us))
+    return next_step::await_replicas;
+  auto reachable = core::first_homes(r.home_count()) & ~down;
+  auto a = error_response(errc::unavailable,
+                          cx_.planner.explain(r, need, reachable, "reachable"));
+  a.needed = need.needed();
+  respond_all(r, std::move(a));
+  return next_step::finish;
+}
+
 next_step read_path::act(pending_request& r,
                          const core::get_core::action& action) {
   auto& progress = r.as<pending_get>().progress;
-  for (uint8_t i = 0; i < r.home_count(); ++i) {
-    if (core::contains(action.read | action.digest, i)) {
-      replica_read body;
-      body.flushed = progress.need().overlaps_itself();
-      if (core::contains(action.digest, i)) {
-        body.digest_number = core::version_hash_number;
-        body.digest_above = cx_.config.digest_above_bytes;
-      }
-      cx_.send(r, i, op_purpose::request, body);
+  for (auto i : core::places_in(action.read | action.digest)) {
+    auto& body = cx_.send<replica_read>(r, i, op_purpose::request);
+    body.flushed = progress.need().overlaps_itself();
+    if (core::contains(action.digest, i)) {
+      body.digest_number = core::version_hash_number;
+      body.digest_above = cx_.config.digest_above_bytes;
     }
-    if (core::contains(action.repair, i))
-      repairs_.repair(r, i, !progress.answered());
   }
+  for (auto i : core::places_in(action.repair))
+    repairs_.repair(r, i, !progress.answered());
   // Replicas that are still silent have taken at least this long.
-  if (action.answer || action.fail)
+  if ((action.answer || action.fail) && progress.awaited() != 0)
     record_latency(r, progress.awaited());
   if (action.answer) {
     succeed(r);
-    repairs_.refill(r);
+    if (r.as<pending_get>().has_met_failure)
+      repairs_.refill(r);
   }
   if (action.fail)
     respond_all(r, cx_.quorum_error(r, read_error_code(r, errc::quorum_not_met),
                                     progress.need(), progress.answers()));
-  return progress.settled() ? next_step::finish : next_step::wait;
-}
-
-next_step read_path::act_on_read(pending_request& r,
-                                 const core::get_core::action& action) {
+  if (!progress.settled())
+    return next_step::wait;
   constexpr size_t max_spare = 1024;
-  auto step = act(r, action);
-  if (step == next_step::finish && spare_.size() < max_spare)
-    spare_.push_back(r.as<pending_get>().progress.release());
-  return step;
+  if (action.answer && spare_.size() < max_spare)
+    if (auto memory = progress.release())
+      spare_.push_back(std::move(memory));
+  return next_step::finish;
 }
 
 next_step read_path::on_response(pending_request& r, const ticket& sent,
                                  replica_answer& a) {
+  if (a.kind == answer_kind::failed)
+    r.as<pending_get>().has_met_failure = true;
   if (sent.purpose == op_purpose::repair)
     return on_repaired(r, sent, a);
   auto& progress = r.as<pending_get>().progress;
@@ -124,13 +134,15 @@ next_step read_path::on_response(pending_request& r, const ticket& sent,
     record_latency(r, progress.awaited() & core::only(sent.place));
   if (a.kind == answer_kind::record) {
     r.held.absorb(std::move(a.charge));
-    return act_on_read(r, progress.record_from(sent.place, std::move(a.bytes)));
+    auto action = progress.record_from(sent.place, std::move(a.bytes));
+    auto only_waits = progress.reading() && (action.read | action.digest) == 0;
+    return only_waits ? next_step::wait : act(r, action);
   }
   if (a.kind == answer_kind::digest) {
     auto action = progress.digest_from(sent.place, a.digest);
     if (action.read != 0)
       ++cx_.node->worker.counters.digest_misses;
-    return act_on_read(r, action);
+    return act(r, action);
   }
   if (progress.reading() && exceeds_response_memory(cx_, a)) {
     respond_all(r, error_response(errc::overloaded, a.text));
@@ -165,9 +177,8 @@ void read_path::record_latency(const pending_request& r,
                                core::home_set replicas) {
   // Only the first reads were sent at the start of the request.
   replicas &= r.as<pending_get>().asked_first;
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(replicas, i))
-      cx_.router.latencies().add_read(r.list[i], cx_.elapsed_us(r));
+  for (auto i : core::places_in(replicas))
+    cx_.router.latencies().add_read(r.list[i], cx_.elapsed_us(r));
 }
 
 void read_path::succeed(pending_request& r) {
@@ -182,11 +193,19 @@ void read_path::succeed(pending_request& r) {
     updates_.settle_get(r);
     return;
   }
-  client_answer a;
-  a.answered = core::count(progress.answers());
-  a.needed = progress.need().needed();
-  add_read_result(cx_, r, progress.merged(), a);
-  respond_all(r, std::move(a));
+  auto add_result = [&](client_answer& a) {
+    a.answered = core::count(progress.answers());
+    a.needed = progress.need().needed();
+    if (progress.agreed_value() != nullptr)
+      add_plain_result(cx_, r, a);
+    else
+      add_read_result(cx_, r, progress.merged(), a);
+  };
+  if (r.as<pending_get>().joined.empty())
+    return add_result(cx_.responses.add(r));
+  client_answer shared;
+  add_result(shared);
+  respond_all(r, std::move(shared));
 }
 
 void read_path::respond_all(pending_request& r, client_answer&& response) {
@@ -241,35 +260,38 @@ next_step read_path::hedge(pending_request& r) {
 void read_path::schedule_hedge(const pending_request& r) {
   hedge_budget_.ordinary();
   auto delay_us = cx_.config.hurry_us;
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(r.as<pending_get>().asked_first, i))
-      delay_us
-        = std::max(delay_us, cx_.router.latencies().read_p99_us(r.list[i]));
+  for (auto i : core::places_in(r.as<pending_get>().asked_first))
+    delay_us = std::max(delay_us, cx_.router.read_p99_us(r.list[i]));
   // After the configured hedging delay, the tick hedges every request.
   if (delay_us < cx_.config.patience_us)
-    hedges_.emplace(r.started_us + delay_us, r.own.pack());
+    add_to_batch(hedges_[r.started_us + delay_us], r.own);
 }
 
 std::optional<uint64_t> read_path::next_hedge_us() const {
   if (hedges_.empty())
     return std::nullopt;
-  return hedges_.top().first;
+  return hedges_.begin()->first;
 }
 
 void read_path::hedge_due() {
-  while (!hedges_.empty()) {
-    auto t = ticket::unpack(hedges_.top().second);
-    auto* r = requests_.find(t);
-    if (is_reading(r) && hedges_.top().first > cx_.now_us)
+  for (; !hedges_.empty(); hedges_.erase(hedges_.begin())) {
+    auto& [due_us, gets] = *hedges_.begin();
+    // Finished gets must not keep the timer running.
+    while (!gets.empty() && !is_reading(requests_.find(gets.back())))
+      gets.pop_back();
+    if (!gets.empty() && due_us > cx_.now_us)
       break;
-    hedges_.pop();
-    if (!is_reading(r) || !hedge_budget_.take())
-      continue;
-    auto action = r->as<pending_get>().progress.slow();
-    if ((action.read | action.digest) != 0)
-      ++cx_.node->worker.counters.extra_reads;
-    if (act(*r, action) == next_step::finish)
-      requests_.remove(t);
+    for (const auto& t : gets) {
+      auto* r = requests_.find(t);
+      if (!is_reading(r) || !hedge_budget_.take())
+        continue;
+      auto action = r->as<pending_get>().progress.slow();
+      if ((action.read | action.digest) != 0)
+        ++cx_.node->worker.counters.extra_reads;
+      if (act(*r, action) == next_step::finish)
+        requests_.remove(t);
+    }
+    recycle(gets);
   }
 }
 

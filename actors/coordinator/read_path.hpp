@@ -8,10 +8,8 @@
 #include "covey/actors/coordinator/update_path.hpp"
 #include "covey/core/flow/share_limit.hpp"
 
-#include <functional>
+#include <map>
 #include <optional>
-#include <queue>
-#include <utility>
 #include <vector>
 
 namespace covey {
@@ -44,18 +42,15 @@ public:
   void hedge_due();
 
 private:
-  /// Due time and packed ticket.
-  using timer = std::pair<uint64_t, uint64_t>;
-
   bool join(pending_request& r);
   void schedule_hedge(const pending_request& r);
   next_step act(pending_request& r, const core::get_core::action& action);
   next_step on_repaired(pending_request& r, const ticket& sent,
                         const replica_answer& a);
-  /// As `act`, but keeps the memory of a get that this finishes.
-  next_step act_on_read(pending_request& r,
-                        const core::get_core::action& action);
   void record_latency(const pending_request& r, core::home_set replicas);
+  /// Waits for the replicas or fails `r`, if too few are reachable.
+  std::optional<next_step> refuse_unreachable(pending_request& r,
+                                              const core::requirement& need);
   void succeed(pending_request& r);
   /// Responds to `r` and to the gets that have joined it.
   void respond_all(pending_request& r, client_answer&& response);
@@ -68,7 +63,8 @@ private:
   std::vector<core::get_core::memory> spare_;
   /// One get in ten may be hedged early.
   core::share_limit hedge_budget_{10, 100};
-  std::priority_queue<timer, std::vector<timer>, std::greater<>> hedges_;
+  /// By due time, which the gets of one batch mostly share.
+  std::map<uint64_t, std::vector<ticket>> hedges_;
 };
 
 } // namespace covey

@@ -7,13 +7,12 @@
 namespace covey {
 
 void read_repairer::send(const pending_request& r, uint8_t place,
-                         std::string record) {
+                         core::shared_bytes record) {
   ++cx_.node->worker.counters.repairs;
-  replica_write write;
+  auto& write = cx_.send<replica_write>(r, place, op_purpose::repair);
   write.record = std::move(record);
   write.uses_reserve
     = core::contains(r.as<pending_get>().progress.uses_reserve(), place);
-  cx_.send(r, place, op_purpose::repair, std::move(write));
 }
 
 void read_repairer::repair(pending_request& r, uint8_t place, bool awaited) {
@@ -51,13 +50,17 @@ void read_repairer::abandon(const pending_request& r) {
 }
 
 void read_repairer::refill(const pending_request& r) {
-  const auto& merged = r.as<pending_get>().progress.merged();
+  const auto& progress = r.as<pending_get>().progress;
   for (uint8_t i = 0; i < r.home_count(); ++i) {
-    if (r.failures[i] != errc::disk_lost || merged.empty())
+    if (r.failures[i] != errc::disk_lost)
       continue;
-    std::string record;
-    core::encode(merged, record);
-    send(r, i, std::move(record));
+    if (progress.agreed_value() != nullptr) {
+      send(r, i, progress.agreed_record());
+    } else if (!progress.merged().empty()) {
+      std::string record;
+      core::encode(progress.merged(), record);
+      send(r, i, std::move(record));
+    }
   }
 }
 

@@ -26,7 +26,7 @@ public:
   void refill(const pending_request& r);
 
 private:
-  void send(const pending_request& r, uint8_t place, std::string record);
+  void send(const pending_request& r, uint8_t place, core::shared_bytes record);
 
   path_context& cx_;
   request_table<pending_request>& requests_;

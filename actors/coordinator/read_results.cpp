@@ -28,7 +28,7 @@ core::record only_oldest_sibling(core::record record) {
 template <class Out>
 void add_live_values(const path_context& cx, const pending_request& r,
                      const core::record& record, Out& out) {
-  auto now_ms = cx.node->expired_us() / 1000;
+  auto now_ms = cx.expired_ms();
   if (r.keyspace->is_mergeable()) {
     auto state = core::visible_entries{record, {now_ms, r.keyspace->emptied_us}}
                    .render();
@@ -59,7 +59,7 @@ std::string encode_context(const path_context& cx, const pending_request& r,
   if (cx.node->cluster.token_format < core::newest_token_format
       || r.keyspace->policy == core::conflict_policy::lww) {
     requests.clear();
-  } else {
+  } else if (!requests.empty()) {
     auto since_us = cx.node->date_us() - cx.config.copies_live_us;
     auto unneeded = [&](const core::executed_request& x) {
       return x.stamp < since_us || !token.seen.covers(x.id);
@@ -109,6 +109,19 @@ void add_read_result(const path_context& cx, const pending_request& r,
     response.version = core::key_version(record, !response.values.empty());
   else
     response.context = read_context(cx, r, record);
+}
+
+void add_plain_result(const path_context& cx, const pending_request& r,
+                      client_answer& response) {
+  const auto& progress = r.as<pending_get>().progress;
+  const auto& s = *progress.agreed_value();
+  if (core::is_dead(s, s.expires_at_ms != 0 ? cx.expired_ms() : 0,
+                    r.keyspace->emptied_us))
+    return;
+  response.is_plain = true;
+  response.plain_expires_at_ms = s.expires_at_ms;
+  response.reply = progress.agreed_record().slice(s.value);
+  response.charge = {cx.node->worker.answers, s.value.size()};
 }
 
 bool exceeds_response_memory(const path_context& cx, const replica_answer& a) {

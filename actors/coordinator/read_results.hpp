@@ -24,6 +24,11 @@ scan_entry visible_entry(const path_context& cx, const pending_request& r,
 void add_read_result(const path_context& cx, const pending_request& r,
                      const core::record& record, client_answer& response);
 
+/// For a client that `accepts_plain`: adds the agreed value of a get, unless it
+/// is deleted or has expired. The response shares the record's bytes.
+void add_plain_result(const path_context& cx, const pending_request& r,
+                      client_answer& response);
+
 /// Whether a read failed because this node has no memory for responses. The
 /// response of another replica would not fit either.
 bool exceeds_response_memory(const path_context& cx, const replica_answer& a);

@@ -19,6 +19,13 @@ public:
     response.verb = verb;
     batches_.add(to, std::move(response));
   }
+  /// A successful response to `r`, for the caller to fill in at once.
+  client_answer& add(const pending_request& r) {
+    auto& response = batches_.emplace(r.from);
+    response.id = r.id;
+    response.verb = r.verb;
+    return response;
+  }
   /// Fails `r` before its current plan has sent any operation.
   void reject(const pending_request& r, errc code, std::string text = {}) {
     add(r.from, r.id, r.verb,

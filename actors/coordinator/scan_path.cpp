@@ -26,11 +26,9 @@ next_step scan_path::start(pending_request& r, const client_scan& range,
 next_step scan_path::act(pending_request& r,
                          const core::scan_core::action& action) {
   auto& scan = r.as<pending_scan>();
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(action.read, i))
-      cx_.send(r, i, op_purpose::request,
-               replica_scan{scan.prefix, scan.last_slot, scan.max_bytes,
-                            r.latest_only});
+  for (auto i : core::places_in(action.read))
+    cx_.send<replica_scan>(r, i, op_purpose::request)
+      = {scan.prefix, scan.last_slot, scan.max_bytes, r.latest_only};
   if (!action.answer)
     return action.fail ? fail(r, read_error_code(r, errc::unavailable))
                        : next_step::wait;

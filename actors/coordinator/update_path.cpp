@@ -34,7 +34,7 @@ void update_path::start(const pending_request& r, client_mutate& mutation) {
     cx_.responses.reject(r, errc::bad_message);
     return;
   }
-  ++cx_.node->worker.counters.puts;
+  ++cx_.new_puts;
   auto planted = cx_.config.planted;
   // Redis clients never learn the request id.
   if (!r.latest_only && !is_planted(planted, planted_bug::rerun_retried)
@@ -67,8 +67,7 @@ bool update_path::settle_put(pending_request& r) {
       || !orders(r, put.progress.need()) || !put.progress.met_by_homes()
       || is_planted(cx_.config.planted, planted_bug::ignore_contested_write))
     return false;
-  auto bytes = put.record();
-  auto stored = core::decode_record(bytes.view());
+  auto stored = core::decode_record(put.record().view());
   const auto* written = stored ? core::latest_sibling(*stored) : nullptr;
   if (written == nullptr || written->stamp != put.stamp)
     return false;
@@ -110,7 +109,7 @@ update_route update_path::route(uint32_t keyspace, const std::string& key,
   }
   // Rounds at any two levels must share a replica.
   if (r.level.level != core::consistency_level::quorum)
-    plan.need = core::everywhere(std::move(plan.need), *need);
+    plan.need = core::everywhere(plan.need, *need);
   plan.reachable
     = core::first_homes(r.home_count()) & ~cx_.router.unreachable(r.list);
   plan.policy = r.keyspace->policy;
@@ -137,7 +136,7 @@ bool update_path::advance() {
   });
   auto operations = runner_.take_operations();
   for (auto& [to, op] : operations)
-    cx_.router.enqueue(to, std::move(op));
+    add_to_batch(cx_.router.batch_for(to, op.slot), std::move(op));
   recycle(operations);
   auto finished = runner_.take_finished();
   for (auto& [client, a, bytes] : finished) {

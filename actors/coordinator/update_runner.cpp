@@ -3,7 +3,6 @@
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/leaderless/repair/purge.hpp"
-#include "covey/messages/request_table.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -63,10 +62,6 @@ update_runner::update_runner(node_context_ptr node, coordinator_config config,
   : node_(std::move(node)), config_(config), executor_(executor),
     last_number_(node_->wall_us()) {}
 
-bool update_runner::owns(uint64_t answer_id) {
-  return ticket::unpack(answer_id).purpose == ticket::max_purpose;
-}
-
 std::vector<addressed_op> update_runner::take_operations() {
   return std::exchange(operations_, {});
 }
@@ -93,14 +88,14 @@ bool update_runner::advance(const core::cluster_view& view,
                             const router& route) {
   if (runnable_.empty() && paused_.empty())
     return false;
-  auto now_us = node_->wall_us();
+  auto now_us = node_->exact_us();
   auto is_rested = now_us >= resume_us_;
   if (is_rested && !paused_.empty()) {
     runnable_.push_back(paused_.front());
     paused_.pop_front();
   }
   for (auto until_us = now_us + update_slice_us;
-       !runnable_.empty() && now_us < until_us; now_us = node_->wall_us()) {
+       !runnable_.empty() && now_us < until_us; now_us = node_->exact_us()) {
     auto key = runnable_.front();
     runnable_.pop_front();
     const auto& protocol = key->second.protocol;
@@ -157,7 +152,7 @@ void update_runner::execute(key_ref key, const core::cluster_view& view,
   context.emptied_us = keyspace->emptied_us;
   for (auto is_last = false;
        !is_last && state.protocol.current() == update_state::executing;) {
-    is_last = node_->wall_us() >= until_us;
+    is_last = node_->exact_us() >= until_us;
     state.protocol.execute(context, is_last);
   }
 }

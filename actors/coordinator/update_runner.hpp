@@ -7,6 +7,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/leaderless/caspaxos/update_core.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <deque>
 #include <functional>
@@ -66,7 +67,14 @@ public:
                 uint64_t executor);
 
   /// True if the answer with this id is for `on_answer`.
-  static bool owns(uint64_t answer_id);
+  static bool owns(uint64_t answer_id) {
+    return ticket::unpack(answer_id).purpose == ticket::max_purpose;
+  }
+  /// There is nothing to advance, and no output.
+  bool is_idle() const {
+    return runnable_.empty() && paused_.empty() && operations_.empty()
+           && finished_.empty();
+  }
 
   void submit(update_client client, core::update_command command);
   void on_answer(core::member_index from, replica_answer& answer);

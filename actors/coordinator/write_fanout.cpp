@@ -11,7 +11,7 @@ namespace {
 core::home_set remote_group(const path_context& cx, const pending_request& r,
                             core::home_set replicas, uint8_t first) {
   const auto& data_centre = cx.member(r, first).data_centre;
-  if (cx.router.one_data_centre() || data_centre == cx.node->me().data_centre
+  if (data_centre == cx.node->me().data_centre
       || is_planted(cx.config.planted, planted_bug::two_copies_cross))
     return 0;
   core::home_set result = 0;
@@ -36,43 +36,42 @@ std::optional<uint8_t> pick_relay(const replica_router& router,
   return std::nullopt;
 }
 
+replica_write& send_record(path_context& cx, const pending_request& r,
+                           uint8_t replica) {
+  const auto& put = r.as<pending_put>();
+  auto& write = cx.send<replica_write>(r, replica, op_purpose::request);
+  write.record = put.record();
+  write.uses_reserve = put.uses_reserve;
+  return write;
+}
+
 } // namespace
 
 void write_directly(path_context& cx, const pending_request& r,
                     uint8_t replica) {
-  replica_write write;
-  write.record = r.as<pending_put>().record();
-  write.uses_reserve = r.as<pending_put>().uses_reserve;
-  cx.send(r, replica, op_purpose::request, std::move(write));
+  send_record(cx, r, replica);
 }
 
 void write_to_replicas(path_context& cx, pending_request& r,
                        core::home_set replicas) {
   auto& put = r.as<pending_put>();
   COVEY_CHECK(put.committed());
-  for (uint8_t i = 0; i < r.home_count(); ++i) {
-    if (!core::contains(replicas, i))
-      continue;
-    auto group = remote_group(cx, r, replicas, i);
+  while (replicas != 0) {
+    auto i = *core::places_in(replicas);
+    auto group
+      = cx.router.one_data_centre() ? 0 : remote_group(cx, r, replicas, i);
     auto relay = pick_relay(cx.router, r, group);
-    if (!relay) {
-      write_directly(cx, r, i);
+    auto& write = send_record(cx, r, relay.value_or(i));
+    replicas &= ~(relay ? group : core::only(i));
+    if (!relay)
       continue;
-    }
-    replicas &= ~group;
-    replica_write write;
-    write.record = put.record();
-    write.uses_reserve = put.uses_reserve;
-    for (uint8_t j = 0; j < r.home_count(); ++j) {
-      if (!core::contains(group, j) || j == *relay)
-        continue;
+    for (auto j : core::places_in(group & ~core::only(*relay))) {
       put.relayed |= core::only(j);
       if (is_planted(cx.config.planted, planted_bug::trust_carrier))
         put.progress.durable(j);
       write.relay_to.emplace_back(cx.member(r, j).id,
                                   r.ticket_for(j, op_purpose::relay).pack());
     }
-    cx.send(r, *relay, op_purpose::request, std::move(write));
   }
 }
 

@@ -20,23 +20,37 @@ bool returns_context(const pending_request& r) {
   return !r.latest_only && !r.keyspace->is_mergeable();
 }
 
-/// Computes the context that the client receives for a committed write.
-void extend_client_context(pending_put& put, const replica_answer& a) {
+std::optional<core::token> decode_client_context(const path_context& cx,
+                                                 const pending_request& r,
+                                                 std::string_view context) {
+  return core::decode_token(context,
+                            {cx.node->token_key, r.keyspace->id, r.key});
+}
+
+/// What the client has seen once its write is committed.
+core::token token_after_commit(const path_context& cx, const pending_request& r,
+                               const replica_answer& a) {
   auto record = core::decode_record(a.bytes.view());
   // A write without siblings has replaced everything that the record has seen,
   // so the client gets that compact context. Otherwise it gains only its dot.
   if (record && record->siblings.size() == 1
-      && record->siblings.front().id == a.dot) {
-    put.seen = record->seen;
-    put.seen_requests = std::move(record->executed);
-    return;
-  }
+      && record->siblings.front().id == a.dot)
+    return {std::move(record->seen), a.stamp, std::move(record->executed)};
+  const auto& write
+    = std::get<pending_put::executing>(r.as<pending_put>().phase);
+  // The context was validated before the write.
+  auto result
+    = decode_client_context(cx, r,
+                            write.other ? write.other->context()
+                                        : std::string_view{write.put.context})
+        .value_or(core::token{});
+  result.stamp = a.stamp;
   // The oldest dots belong to writes that this client has already replaced.
-  put.seen.forget_oldest_singles(core::record::max_singles - 1);
-  put.seen.add(a.dot);
+  result.seen.forget_oldest_singles(core::record::max_singles - 1);
+  result.seen.add(a.dot);
   if (!record)
-    return;
-  auto& seen = put.seen_requests;
+    return result;
+  auto& seen = result.requests;
   for (const auto& x : record->executed)
     if (x.id == a.dot) {
       if (seen.size() >= core::record::max_executed)
@@ -44,6 +58,24 @@ void extend_client_context(pending_put& put, const replica_answer& a) {
       seen.insert(std::upper_bound(seen.begin(), seen.end(), x, core::newer),
                   x);
     }
+  return result;
+}
+
+/// The client's operation, from a put that has not been committed.
+std::unique_ptr<client_op> take_operation(pending_request& r) {
+  auto& write = std::get<pending_put::executing>(r.as<pending_put>().phase);
+  if (write.other != nullptr)
+    return std::move(write.other);
+  auto op = std::make_unique<client_op>();
+  op->body = std::move(write.put);
+  op->id = r.id;
+  op->keyspace = r.keyspace->id;
+  op->level = r.level;
+  op->latest_only = r.latest_only;
+  op->deadline_us = r.deadline_us;
+  op->key = r.key;
+  op->local = r.local;
+  return op;
 }
 
 void count_local_flush(pending_put& put, uint8_t place, bool durable) {
@@ -59,57 +91,61 @@ void count_local_flush(pending_put& put, uint8_t place, bool durable) {
     progress.hinted(place);
   else
     progress.durable(place);
-  for (uint8_t i = 0; i < core::put_core::max_homes; ++i)
-    if (core::contains(put.absent, i))
-      progress.kept(i);
+  for (auto i : core::places_in(put.absent))
+    progress.kept(i);
 }
 
-replica_edit edit_of(const client_op& op, local_write common) {
-  replica_edit result;
-  static_cast<local_write&>(result) = std::move(common);
-  result.form = form_of(op);
-  result.payload = op.is<client_put>()      ? op.as<client_put>().value
+template <class Body>
+Body& send_to_own_shard(path_context& cx, const pending_request& r,
+                        const client_write& write) {
+  const auto& put = r.as<pending_put>();
+  auto& body
+    = cx.send<Body>(r, *cx.router.own_place(r.list), op_purpose::request);
+  body.request = write.request;
+  body.begin_by_us = write.begin_by_us;
+  body.parked = put.parked;
+  for (auto i : core::places_in(put.absent))
+    body.absent.push_back(cx.member(r, i).id);
+  return body;
+}
+
+/// Queues `op` for the local shard. Consumes `token`, which is null without a
+/// context.
+void send_local_write(path_context& cx, const pending_request& r,
+                      const client_op& op, core::token* token,
+                      std::vector<std::string>&& records) {
+  if (r.keyspace->is_mergeable()) {
+    auto& edit = send_to_own_shard<replica_edit>(cx, r, op.as<client_write>());
+    edit.form = form_of(op);
+    edit.payload = op.is<client_put>()      ? op.as<client_put>().value
                    : op.is<client_mutate>() ? op.as<client_mutate>().command
                                             : op.as<client_restore>().record;
-  if (const auto* value = op.find<value_write>())
-    result.expires_at_ms = value->expires_at_ms;
-  return result;
-}
-
-/// Queues `op` for the local shard.
-void send_local_write(path_context& cx, const pending_request& r,
-                      const client_op& op, core::token token,
-                      std::vector<std::string> records) {
-  const auto& put = r.as<pending_put>();
-  const auto& write = op.as<client_write>();
-  local_write common{write.request, write.begin_by_us, put.parked, {}};
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(put.absent, i))
-      common.absent.push_back(cx.member(r, i).id);
-  auto place = *cx.router.own_place(r.list);
-  if (r.keyspace->is_mergeable()) {
-    auto edit = edit_of(op, std::move(common));
+    if (const auto* value = op.find<value_write>())
+      edit.expires_at_ms = value->expires_at_ms;
     edit.records = std::move(records);
-    edit.observed = std::move(token.seen);
-    cx.send(r, place, op_purpose::request, std::move(edit));
+    if (token != nullptr)
+      edit.observed = std::move(token->seen);
     return;
   }
   if (const auto* restore = op.find<client_restore>()) {
-    cx.send(
-      r, place, op_purpose::request,
-      replica_restore{std::move(common), restore->record, restore->revives});
+    auto& body = send_to_own_shard<replica_restore>(cx, r, *restore);
+    body.record = restore->record;
+    body.revives = restore->revives;
     return;
   }
   const auto& value = op.as<client_put>();
-  replica_put body{std::move(common), value.value, std::move(token.seen),
-                   std::move(token.requests)};
-  body.floor_stamp = token.stamp;
+  auto& body = send_to_own_shard<replica_put>(cx, r, value);
+  body.value = value.value;
   body.asked_us = value.asked_us;
   body.expires_at_ms = value.expires_at_ms;
   body.tombstone = value.tombstone;
   body.repeated = r.maybe_written;
   body.replaces = value.replaces;
-  cx.send(r, place, op_purpose::request, std::move(body));
+  if (token == nullptr)
+    return;
+  body.seen = std::move(token->seen);
+  body.seen_requests = std::move(token->requests);
+  body.floor_stamp = token->stamp;
 }
 
 /// A write that fails stays on the replicas with room. Reading it would then
@@ -148,7 +184,7 @@ bool may_use_reserve(const node_context& node, const client_op& write) {
 next_step write_path::start(pending_request& r, client_op& op,
                             const core::requirement& need) {
   if (r.plan == 0)
-    ++cx_.node->worker.counters.puts;
+    ++cx_.new_puts;
   return r.keyspace->is_mergeable() ? after_read(r, reader_.start(r, op, need))
                                     : execute(r, op, need, {});
 }
@@ -159,27 +195,30 @@ next_step write_path::after_read(pending_request& r,
     return *step;
   auto read = std::move(r.as<reading_put>());
   r.failures.fill(errc::none);
-  return execute(r, read.op, read.progress.need(), std::move(read.records));
+  return execute(r, *read.op, read.progress.need(), std::move(read.records));
 }
 
 next_step write_path::execute(pending_request& r, client_op& op,
                               const core::requirement& need,
-                              std::vector<std::string> records) {
-  const auto* value = op.find<client_put>();
-  auto token = core::decode_token(op.context(),
-                                  {cx_.node->token_key, r.keyspace->id, r.key});
-  if (!token) {
-    cx_.responses.reject(r, errc::bad_context);
-    return next_step::finish;
+                              std::vector<std::string>&& records) {
+  auto* value = op.find<client_put>();
+  std::optional<core::token> token;
+  if (auto context = op.context(); !context.empty()) {
+    token = decode_client_context(cx_, r, context);
+    if (!token) {
+      cx_.responses.reject(r, errc::bad_context);
+      return next_step::finish;
+    }
   }
   auto& put = r.kind.emplace<pending_put>(
     need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
-  put.parked = !r.list.is_home(cx_.node->self);
+  put.parked = !cx_.router.is_replica(r.list);
   put.uses_reserve = may_use_reserve(*cx_.node, op);
-  if (auto refusal = refusal_for_full_replicas(cx_, r)) {
-    cx_.respond(r, std::move(*refusal));
-    return next_step::finish;
-  }
+  if (cx_.router.any_disk_full())
+    if (auto refusal = refusal_for_full_replicas(cx_, r)) {
+      cx_.respond(r, std::move(*refusal));
+      return next_step::finish;
+    }
   // Any other put becomes a sibling of a concurrent update.
   if (value != nullptr && !value->repeated && !put.parked
       && !r.keyspace->is_mergeable()
@@ -188,7 +227,7 @@ next_step write_path::execute(pending_request& r, client_op& op,
       = value->begin_by_us != 0 ? value->begin_by_us : op.deadline_us;
   if (!hints_.assign_fallbacks(r)) {
     if (cx_.router.expects_replica(r.list, cx_.now_us)) {
-      r.kind = early_put{std::move(op)};
+      r.kind = early_put{std::make_unique<client_op>(std::move(op))};
       return next_step::await_replicas;
     }
     auto reachable = put.progress.all() & ~cx_.router.unreachable(r.list);
@@ -197,10 +236,12 @@ next_step write_path::execute(pending_request& r, client_op& op,
       r, error_response(errc::unavailable, std::move(text), r.maybe_written));
     return next_step::finish;
   }
-  put.seen = token->seen;
-  put.seen_requests = token->requests;
-  send_local_write(cx_, r, op, std::move(*token), std::move(records));
-  std::get<pending_put::executing>(put.phase).op = std::move(op);
+  send_local_write(cx_, r, op, token ? &*token : nullptr, std::move(records));
+  auto& kept = std::get<pending_put::executing>(put.phase);
+  if (value != nullptr)
+    kept.put = std::move(*value);
+  else
+    kept.other = std::make_unique<client_op>(std::move(op));
   return next_step::wait;
 }
 
@@ -248,9 +289,8 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
     put.progress.durable(sent.place);
     cx_.router.latencies().add_write(m, cx_.elapsed_us(r));
     if (!relayed && is_planted(cx_.config.planted, planted_bug::lose_relay))
-      for (uint8_t i = 0; i < r.home_count(); ++i)
-        if (core::contains(put.relayed, i))
-          put.progress.give_up(i);
+      for (auto i : core::places_in(put.relayed))
+        put.progress.give_up(i);
   } else if (relayed && !put.record().empty() && cx_.router.reachable(m)) {
     // Perhaps only the relay has failed.
     write_directly(cx_, r, sent.place);
@@ -261,9 +301,9 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
 
 next_step write_path::on_local_response(pending_request& r, uint8_t place,
                                         replica_answer& a) {
-  if (a.kind == answer_kind::committed)
-    return on_commit(r, a);
   auto& put = r.as<pending_put>();
+  if (a.kind == answer_kind::committed)
+    return put.committed() ? next_step::wait : on_commit(r, a);
   auto durable = a.kind == answer_kind::durable;
   if (!durable && !put.committed())
     return on_local_refusal(r, a);
@@ -274,13 +314,17 @@ next_step write_path::on_local_response(pending_request& r, uint8_t place,
 next_step write_path::on_commit(pending_request& r, replica_answer& a) {
   auto& put = r.as<pending_put>();
   put.stamp = a.stamp;
-  put.reply = std::move(a.text);
-  if (returns_context(r))
-    extend_client_context(put, a);
   if (a.executed)
     put.reorder_by_us = 0;
+  auto context = returns_context(r)
+                   ? encode_context(cx_, r, token_after_commit(cx_, r, a))
+                   : std::string{};
   auto& phase = put.phase.emplace<pending_put::replicating>();
   phase.record = std::move(a.bytes);
+  if (!a.text.empty())
+    phase.reply = std::move(a.text);
+  if (!context.empty())
+    phase.context = std::move(context);
   // The hints of a coordinating fallback are valid in any epoch.
   auto current = put.parked || !cx_.planner.is_outdated(r);
   if (current)
@@ -297,9 +341,9 @@ next_step write_path::on_local_refusal(pending_request& r, replica_answer& a) {
   // Nothing has been written anywhere.
   if (put.progress.answered())
     return next_step::finish;
-  auto op = std::move(std::get<pending_put::executing>(put.phase).op);
+  auto op = take_operation(r);
   auto may_forward = (a.code == errc::disk_full || a.code == errc::disk_lost)
-                     && !put.parked && !op.as<client_write>().forwarded;
+                     && !put.parked && !op->as<client_write>().forwarded;
   if (may_forward || a.code == errc::stale_epoch) {
     r.kind = early_put{std::move(op)};
     return may_forward ? next_step::forward : next_step::await_epoch;
@@ -328,7 +372,8 @@ void write_path::replicate(pending_request& r) {
 }
 
 next_step write_path::proceed(pending_request& r) {
-  hints_.cover_missing(r);
+  if (r.as<pending_put>().progress.unattended() != 0)
+    hints_.cover_missing(r);
   return conclude(r);
 }
 
@@ -336,32 +381,37 @@ next_step write_path::conclude(pending_request& r) {
   using verdict = core::put_core::verdict;
   auto& put = r.as<pending_put>();
   auto& progress = put.progress;
-  if (auto outcome = progress.judge(); outcome != verdict::wait) {
-    if (outcome != verdict::succeed) {
-      auto a = cx_.quorum_error(r, errc::quorum_not_met, progress.need(),
-                                progress.counted());
-      a.maybe_written = true;
-      cx_.respond(r, std::move(a));
-    } else if (!updates_.settle_put(r)) {
-      client_answer a;
-      a.answered = core::count(progress.counted());
-      a.needed = progress.need().needed();
-      a.homes = progress.met_by_homes();
-      a.reply = std::move(put.reply);
-      if (returns_context(r))
-        a.context = encode_context(
-          cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
-      cx_.respond(r, std::move(a));
-    }
-    r.deadline_us = cx_.now_us + cx_.config.linger_us;
-  }
+  if (auto outcome = progress.judge(); outcome != verdict::wait)
+    respond(r, outcome == verdict::succeed);
   if (!progress.answered())
     return next_step::wait;
   // Later hints are local and refer to the stored record.
-  if (put.committed())
-    put.phase = pending_put::replicating{};
-  r.held = {};
+  if (auto* phase = std::get_if<pending_put::replicating>(&put.phase))
+    phase->record = {};
+  if (r.held.bytes() != 0)
+    r.held = {};
   return progress.settled() ? next_step::finish : next_step::wait;
+}
+
+void write_path::respond(pending_request& r, bool has_succeeded) {
+  auto& put = r.as<pending_put>();
+  const auto& progress = put.progress;
+  if (!has_succeeded) {
+    auto a = cx_.quorum_error(r, errc::quorum_not_met, progress.need(),
+                              progress.counted());
+    a.maybe_written = true;
+    cx_.respond(r, std::move(a));
+  } else if (!updates_.settle_put(r)) {
+    auto& a = cx_.responses.add(r);
+    a.answered = core::count(progress.counted());
+    a.needed = progress.need().needed();
+    a.homes = progress.met_by_homes();
+    if (auto* phase = std::get_if<pending_put::replicating>(&put.phase)) {
+      a.reply = std::move(phase->reply);
+      a.context = std::move(phase->context);
+    }
+  }
+  r.deadline_us = cx_.now_us + cx_.config.linger_us;
 }
 
 next_step write_path::on_earlier_ack(pending_request& r,

@@ -40,7 +40,7 @@ private:
   /// `records`: those that other replicas have of a mergeable key.
   next_step execute(pending_request& r, client_op& op,
                     const core::requirement& need,
-                    std::vector<std::string> records);
+                    std::vector<std::string>&& records);
   next_step after_read(pending_request& r, std::optional<next_step> step);
   next_step on_local_response(pending_request& r, uint8_t place,
                               replica_answer& a);
@@ -52,6 +52,7 @@ private:
   next_step proceed(pending_request& r);
   /// Responds to the client once the outcome is known.
   next_step conclude(pending_request& r);
+  void respond(pending_request& r, bool has_succeeded);
 
   path_context& cx_;
   update_path& updates_;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +21,13 @@ public:
   /// Then all counts are halved, so that the new ones weigh more.
   static constexpr uint32_t max_samples = 4096;
 
-  void add(uint64_t us);
+  void add(uint64_t us) {
+    asked_ = true;
+    mean_us_ = mean_us_ == 0 ? us : mean_us_ - mean_us_ / 8 + us / 8;
+    ++counts_[bucket_of(us)];
+    if (++total_ >= max_samples)
+      halve();
+  }
   /// To be called at long intervals: forgets everything if there was no sample
   /// since the last call, so that whoever was slow once is tried again.
   void age();
@@ -35,7 +42,13 @@ private:
   // Eight buckets for each power of two, up to 2^24 us.
   static constexpr size_t buckets = size_t{22} * 8;
 
-  static size_t bucket_of(uint64_t us);
+  static size_t bucket_of(uint64_t us) {
+    us = std::min<uint64_t>(us, (1u << 24) - 1);
+    if (us < 8)
+      return us;
+    auto exponent = static_cast<size_t>(63 - __builtin_clzll(us));
+    return (exponent - 2) * 8 + (us >> (exponent - 3)) - 8;
+  }
   /// The first value beyond a bucket.
   static uint64_t end_of(size_t bucket);
   void halve();

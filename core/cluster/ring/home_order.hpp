@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/base/check.hpp"
+#include "covey/core/cluster/ring/home_set.hpp"
 
 #include <array>
 #include <cstddef>
@@ -50,10 +51,16 @@ public:
   size_t size() const {
     return size_;
   }
+  home_set places() const {
+    home_set result = 0;
+    for (auto place : *this)
+      result |= only(place);
+    return result;
+  }
 
 private:
   std::array<uint8_t, capacity> places_{};
-  size_t size_ = 0;
+  uint8_t size_ = 0;
 };
 
 } // namespace covey::core

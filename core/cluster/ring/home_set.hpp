@@ -9,6 +9,31 @@ namespace covey::core {
 /// A set of homes, by their place in the preference list: bit i is home i.
 using home_set = uint32_t;
 
+/// The places in a set, in ascending order, for a range-based `for`.
+class places_in {
+public:
+  explicit places_in(home_set x) : rest_(x) {}
+
+  places_in begin() const {
+    return *this;
+  }
+  static places_in end() {
+    return places_in{0};
+  }
+  uint8_t operator*() const {
+    return static_cast<uint8_t>(__builtin_ctz(rest_));
+  }
+  void operator++() {
+    rest_ &= rest_ - 1;
+  }
+  bool operator!=(const places_in& other) const {
+    return rest_ != other.rest_;
+  }
+
+private:
+  home_set rest_;
+};
+
 /// The set that has one home.
 constexpr home_set only(uint32_t home) {
   return home_set{1} << home;

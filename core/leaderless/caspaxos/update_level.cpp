@@ -24,9 +24,10 @@ consistency level_of_update(const consistency& asked, uint32_t homes,
   return is_strong ? asked : consistency{consistency_level::quorum, 0};
 }
 
-requirement everywhere(requirement all, const requirement& local) {
-  all.parts.insert(all.parts.end(), local.parts.begin(), local.parts.end());
-  return all;
+requirement everywhere(const requirement& all, const requirement& local) {
+  std::vector<requirement::part> parts(all.begin(), all.end());
+  parts.insert(parts.end(), local.begin(), local.end());
+  return requirement{std::move(parts), all.overlaps_itself()};
 }
 
 } // namespace covey::core

@@ -16,6 +16,6 @@ consistency level_of_update(const consistency& asked, uint32_t homes,
                             bool several_centres);
 bool is_local(const consistency& level);
 /// What meets both; `all` is a quorum.
-requirement everywhere(requirement all, const requirement& local);
+requirement everywhere(const requirement& all, const requirement& local);
 
 } // namespace covey::core

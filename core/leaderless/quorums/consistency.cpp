@@ -3,6 +3,7 @@
 #include "covey/core/base/check.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core {
 
@@ -40,52 +41,51 @@ majority_of_each(const std::vector<std::string>& data_centres) {
 
 } // namespace
 
-bool requirement::met(home_set answered) const {
-  return unmet(answered) == nullptr;
-}
-
-const requirement::part* requirement::unmet(home_set answered) const {
-  auto i = std::find_if(parts.begin(), parts.end(), [answered](const part& x) {
-    return core::count(x.among & answered) < x.count;
-  });
-  return i == parts.end() ? nullptr : &*i;
-}
-
-bool requirement::possible(home_set failed) const {
-  return met(~failed);
-}
-
-home_set requirement::choose(const home_order& order) const {
-  home_set result = 0;
-  for (auto place : order) {
-    COVEY_CHECK(place < 32);
-    auto home = only(place);
-    auto wanted = std::any_of(parts.begin(), parts.end(), [&](const part& x) {
-      return (x.among & home) != 0 && core::count(x.among & result) < x.count;
-    });
-    if (wanted)
-      result |= home;
-  }
-  return met(result) ? result : 0;
-}
-
-uint32_t requirement::needed() const {
-  uint32_t result = 0;
+requirement::requirement(std::vector<part> parts, bool overlaps_itself)
+  : overlaps_itself_(overlaps_itself) {
+  if (!parts.empty())
+    first_ = parts.front();
+  if (parts.size() > 1)
+    parts_ = std::make_shared<const std::vector<part>>(std::move(parts));
   home_set all = 0;
   auto shared = false;
-  for (auto& x : parts) {
-    result += x.count;
+  for (const auto& x : *this) {
+    needed_ += x.count;
     shared = shared || (all & x.among) != 0;
     all |= x.among;
   }
   if (!shared)
-    return result;
+    return;
   // While a slot moves, a home that stays counts twice.
   home_order order;
-  for (uint8_t i = 0; i < max_homes; ++i)
-    if ((all >> i & 1) != 0)
-      order.push_back(i);
-  return core::count(choose(order));
+  for (auto place : places_in(all))
+    order.push_back(place);
+  needed_ = count(choose(order));
+}
+
+const requirement::part* requirement::unmet(home_set answered) const {
+  for (const auto& x : *this)
+    if (count(x.among & answered) < x.count)
+      return &x;
+  return nullptr;
+}
+
+home_set requirement::choose(const home_order& order) const {
+  home_set result = 0;
+  if (parts_ == nullptr) {
+    auto left = first_.count;
+    for (const auto* i = order.begin(); i != order.end() && left != 0; ++i)
+      if (contains(first_.among & ~result, *i)) {
+        result |= only(*i);
+        --left;
+      }
+    return left == 0 ? result : 0;
+  }
+  for (auto place : order)
+    for (const auto& x : *parts_)
+      if (contains(x.among, place) && count(x.among & result) < x.count)
+        result |= only(place);
+  return met(result) ? result : 0;
 }
 
 std::optional<requirement>
@@ -96,45 +96,45 @@ requirement_of(const consistency& level,
   COVEY_CHECK(data_centres.size() <= max_homes);
   auto all = first_homes(data_centres.size());
   auto near = homes_in(data_centres, local);
-  requirement result;
+  std::vector<requirement::part> parts;
   switch (level.level) {
     case consistency_level::one:
-      result.parts = {{all, 1}};
+      parts = {{all, 1}};
       break;
     case consistency_level::two:
-      result.parts = {{all, 2}};
+      parts = {{all, 2}};
       break;
     case consistency_level::three:
-      result.parts = {{all, 3}};
+      parts = {{all, 3}};
       break;
     case consistency_level::number:
-      result.parts = {{all, level.count}};
+      parts = {{all, level.count}};
       break;
     case consistency_level::quorum:
-      result.parts = {{all, majority(all)}};
+      parts = {{all, majority(all)}};
       break;
     case consistency_level::all:
-      result.parts = {{all, count(all)}};
+      parts = {{all, count(all)}};
       break;
     case consistency_level::local_one:
-      result.parts = {{near, 1}};
+      parts = {{near, 1}};
       break;
     case consistency_level::local_quorum:
-      result.parts = {{near, majority(near)}};
+      parts = {{near, majority(near)}};
       break;
     case consistency_level::each_quorum:
-      result.parts = majority_of_each(data_centres);
+      parts = majority_of_each(data_centres);
       break;
     default:
       return std::nullopt;
   }
+  auto overlaps = std::any_of(parts.begin(), parts.end(), [](const auto& x) {
+    return 2 * x.count > count(x.among);
+  });
+  requirement result{std::move(parts), overlaps};
   // Counts of zero come from a level without a number or a slot without homes.
   if (result.needed() == 0 || !result.possible(0))
     return std::nullopt;
-  result.overlaps_itself_
-    = std::any_of(result.parts.begin(), result.parts.end(), [](auto& x) {
-        return 2 * x.count > count(x.among);
-      });
   return result;
 }
 
@@ -147,7 +147,7 @@ std::vector<requirement::part>
 parts_of_rest(const requirement& whole, bool by_data_centre,
               const std::vector<std::string>& data_centres, home_set left) {
   std::vector<requirement::part> result;
-  for (const auto& x : whole.parts) {
+  for (const auto& x : whole) {
     auto among = left;
     if (by_data_centre)
       among &= homes_in(data_centres, data_centres[__builtin_ctz(x.among)]);
@@ -155,7 +155,7 @@ parts_of_rest(const requirement& whole, bool by_data_centre,
       result.push_back({among, std::min(x.count, count(among))});
   }
   if (result.empty())
-    result.push_back({left, std::min(whole.parts[0].count, count(left))});
+    result.push_back({left, std::min(whole.begin()->count, count(left))});
   return result;
 }
 
@@ -166,7 +166,7 @@ std::optional<requirement> requirement_of_move(
   home_set before, home_set after, std::string_view local, uint32_t former) {
   if (former == 0)
     former = std::max(count(before), count(after));
-  auto of_set = [&](home_set set) {
+  auto of_set = [&](home_set set) -> std::optional<requirement> {
     std::vector<std::string> there;
     std::vector<uint32_t> places;
     for (uint32_t i = 0; i < data_centres.size(); ++i)
@@ -174,16 +174,18 @@ std::optional<requirement> requirement_of_move(
         there.push_back(data_centres[i]);
         places.push_back(i);
       }
-    auto result = requirement_of(level, there, local);
-    for (size_t p = 0; result && p < result->parts.size(); ++p) {
-      auto& part = result->parts[p];
+    auto need = requirement_of(level, there, local);
+    if (!need)
+      return std::nullopt;
+    std::vector<requirement::part> parts(need->begin(), need->end());
+    for (auto& part : parts) {
       home_set moved = 0;
       for (size_t i = 0; i < places.size(); ++i)
         if ((part.among >> i & 1) != 0)
           moved |= only(places[i]);
       part.among = moved;
     }
-    return result;
+    return requirement{std::move(parts), need->overlaps_itself()};
   };
   auto result = of_set(after);
   if (!result)
@@ -202,10 +204,10 @@ std::optional<requirement> requirement_of_move(
     auto one = of_set(before);
     if (!one)
       return std::nullopt;
-    old = std::move(one->parts);
+    old.assign(one->begin(), one->end());
   }
-  result->parts.insert(result->parts.begin(), old.begin(), old.end());
-  return result;
+  old.insert(old.end(), result->begin(), result->end());
+  return requirement{std::move(old), result->overlaps_itself()};
 }
 
 } // namespace covey::core

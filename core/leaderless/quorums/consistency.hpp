@@ -7,6 +7,7 @@
 #include "covey/core/cluster/ring/home_set.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +16,7 @@
 namespace covey::core {
 
 /// What a level asks of the homes of one slot: `count` answers from each of
-/// some sets. Values of at most 16 homes.
+/// some sets. Values of at most 16 homes. Copying allocates nothing.
 class requirement {
 public:
   struct part {
@@ -23,18 +24,29 @@ public:
     uint32_t count = 0;
   };
 
+  /// Needs no response.
+  requirement() = default;
+  explicit requirement(std::vector<part> parts, bool overlaps_itself = false);
+
   /// True once the homes in `answered` are enough.
-  bool met(home_set answered) const;
+  bool met(home_set answered) const {
+    return count(first_.among & answered) >= first_.count
+           && (parts_ == nullptr || unmet(answered) == nullptr);
+  }
   /// The first part that the homes in `answered` leave unmet; null if they meet
   /// all.
   const part* unmet(home_set answered) const;
   /// True while it can still be met when the homes in `failed` never answer.
-  bool possible(home_set failed) const;
+  bool possible(home_set failed) const {
+    return met(~failed);
+  }
   /// A smallest set of homes that meets it, chosen from the front of `order`
   /// (places in the preference list, best first). Empty if none does.
   home_set choose(const home_order& order) const;
   /// How many homes have to answer at least, for messages to people.
-  uint32_t needed() const;
+  uint32_t needed() const {
+    return needed_;
+  }
   /// True for a level at which two requirements of the same keyspace always
   /// share a home: reads then see what was acknowledged, never go backwards,
   /// and are repaired before they are answered.
@@ -42,12 +54,19 @@ public:
     return overlaps_itself_;
   }
 
-  std::vector<part> parts;
+  /// The parts, of which there is at least one.
+  const part* begin() const {
+    return parts_ ? parts_->data() : &first_;
+  }
+  const part* end() const {
+    return begin() + (parts_ ? parts_->size() : 1);
+  }
 
 private:
-  friend std::optional<requirement>
-  requirement_of(const consistency&, const std::vector<std::string>&,
-                 std::string_view);
+  part first_;
+  /// Null if `first_` is the only part.
+  std::shared_ptr<const std::vector<part>> parts_;
+  uint32_t needed_ = 0;
   bool overlaps_itself_ = false;
 };
 

@@ -4,13 +4,6 @@
 
 namespace covey::core {
 
-home_set get_core::usable() const {
-  home_set result = 0;
-  for (auto home : order_)
-    result |= only(home);
-  return result;
-}
-
 home_set get_core::first_of(home_set homes) const {
   for (auto home : order_)
     if (contains(homes, home))
@@ -32,35 +25,95 @@ void get_core::ask_for_digests(home_set homes, action& what) {
 
 get_core::memory get_core::release() {
   constexpr size_t max_reused_siblings = 8;
-  for (auto& x : records_) {
-    x.bytes = {};
-    if (x.parsed.siblings.capacity() > max_reused_siblings)
-      x.parsed = {};
+  if (is_decoding_) {
+    auto& state = *comparison_;
+    // Few gets merge, so their memory is not kept.
+    if (!state.is_only_record)
+      return nullptr;
+    for (auto& x : state.records) {
+      x.bytes = {};
+      if (x.parsed.siblings.capacity() > max_reused_siblings)
+        x.parsed = {};
+    }
+    state.record_count = 0;
   }
-  memory result;
-  result.need_ = std::move(need_);
-  result.records_ = std::move(records_);
-  return result;
+  return std::move(comparison_);
 }
 
-get_core::collected& get_core::add_record() {
-  if (record_count_ == records_.size())
-    records_.emplace_back();
-  auto& result = records_[record_count_++];
+const record& get_core::merged() const {
+  if (is_decoding_)
+    return comparison_->result();
+  COVEY_CHECK(agreed_record_.empty());
+  static const record absent;
+  return absent;
+}
+
+bool get_core::agrees(shared_bytes& bytes) {
+  if (resolved_ != 0)
+    return bytes == agreed_record_;
+  if (bytes.empty())
+    return true;
+  if (!value_suffices_)
+    return false;
+  auto single = read_single_value(bytes.view());
+  if (!single)
+    return false;
+  agreed_value_ = single->value;
+  agreed_record_ = std::move(bytes);
+  return true;
+}
+
+void get_core::start_decoding() {
+  if (std::exchange(is_decoding_, true))
+    return;
+  if (comparison_ == nullptr)
+    comparison_ = std::make_unique<comparison>();
+  // One more for what a digest of nothing stands for.
+  comparison_->records.reserve(order_.size() + 1);
+  if (resolved_ == 0)
+    return;
+  comparison_->index_of.fill(0);
+  agreed_value_.reset();
+  auto& first = comparison_->add_record();
+  first.bytes = std::move(agreed_record_);
+  // `read_single_value` accepts only records that can be decoded.
+  COVEY_CHECK(first.bytes.empty()
+              || decode_into(first.parsed, first.bytes.view()));
+}
+
+get_core::collected& get_core::comparison::add_record() {
+  if (record_count == records.size())
+    records.emplace_back();
+  auto& result = records[record_count++];
   result.bytes = {};
   result.parsed.clear();
   result.hash.reset();
   return result;
 }
 
-void get_core::merge_record(const record& x) {
-  merged_ = merge(merged(), x, policy_);
-  is_only_record_ = false;
+std::optional<size_t> get_core::comparison::record_of_hash(uint64_t hash) {
+  for (size_t i = 0; i < record_count; ++i) {
+    auto& x = records[i];
+    if (!x.hash)
+      x.hash = version_hash(x.parsed);
+    if (*x.hash == hash)
+      return i;
+  }
+  // No record needs no fetching.
+  if (hash != version_hash({}))
+    return std::nullopt;
+  add_record().hash = hash;
+  return record_count - 1;
 }
 
-get_core::action get_core::start() {
-  // One more for what a digest of nothing stands for.
-  records_.reserve(order_.size() + 1);
+void get_core::comparison::merge_record(const record& x,
+                                        conflict_policy policy) {
+  merged = merge(result(), x, policy);
+  is_only_record = false;
+}
+
+get_core::action get_core::start(bool value_suffices) {
+  value_suffices_ = value_suffices;
   action result;
   auto wanted = need_.choose(order_);
   if (wanted == 0) {
@@ -77,20 +130,31 @@ get_core::action get_core::start() {
 get_core::action get_core::record_from(uint8_t home, shared_bytes bytes) {
   if (!contains(awaited(), home) || !reading())
     return {};
+  if (!is_decoding_ && agrees(bytes)) {
+    got_record_ = true;
+    resolve(home);
+    action result;
+    result.answer = merged_done_ = closed_ = need_.met(resolved_);
+    return result;
+  }
+  start_decoding();
+  auto& state = *comparison_;
   size_t i = 0;
-  while (i < record_count_ && records_[i].bytes.view() != bytes.view())
+  while (i < state.record_count
+         && state.records[i].bytes.view() != bytes.view())
     ++i;
-  if (i == record_count_) {
-    auto& added = add_record();
+  if (i == state.record_count) {
+    auto& added = state.add_record();
     added.bytes = std::move(bytes);
     if (!added.bytes.empty()
         && !decode_into(added.parsed, added.bytes.view())) {
-      --record_count_;
+      --state.record_count;
       return failed(home);
     }
   }
   got_record_ = true;
-  resolve(home, i);
+  resolve(home);
+  state.index_of[home] = static_cast<uint8_t>(i);
   return progress();
 }
 
@@ -100,41 +164,27 @@ get_core::action get_core::digest_from(uint8_t home, uint64_t hash) {
   // Not what it was asked for.
   if (!contains(digest_awaited_, home))
     return failed(home);
+  start_decoding();
   digest_awaited_ &= ~only(home);
   answered_ |= only(home);
-  digests_[home] = hash;
+  comparison_->digests[home] = hash;
   return progress();
 }
 
-void get_core::resolve(uint8_t home, size_t index) {
+void get_core::resolve(uint8_t home) {
   answered_ |= only(home);
   resolved_ |= only(home);
   // Its record may be under way, and is not needed any more.
   full_awaited_ &= ~only(home);
   digest_awaited_ &= ~only(home);
-  index_of_[home] = static_cast<uint8_t>(index);
-}
-
-std::optional<size_t> get_core::record_of_hash(uint64_t hash) {
-  for (size_t i = 0; i < record_count_; ++i) {
-    auto& x = records_[i];
-    if (!x.hash)
-      x.hash = version_hash(x.parsed);
-    if (*x.hash == hash)
-      return i;
-  }
-  // No record needs no fetching.
-  if (hash != version_hash({}))
-    return std::nullopt;
-  add_record().hash = hash;
-  return record_count_ - 1;
 }
 
 void get_core::match_digests() {
-  for (auto home : order_)
-    if ((answered_ & ~resolved_ & only(home)) != 0)
-      if (auto i = record_of_hash(digests_[home]))
-        resolve(home, *i);
+  for (auto home : places_in(answered_ & ~resolved_))
+    if (auto i = comparison_->record_of_hash(comparison_->digests[home])) {
+      resolve(home);
+      comparison_->index_of[home] = static_cast<uint8_t>(*i);
+    }
 }
 
 void get_core::fetch_differing(action& what) {
@@ -164,7 +214,7 @@ get_core::action get_core::failed(uint8_t home) {
 
 get_core::action get_core::ask_more() {
   action result;
-  if (!need_.possible(failed_ | (~usable() & 0xffff))) {
+  if (!need_.possible(failed_ | (~order_.places() & 0xffff))) {
     closed_ = true;
     result.fail = true;
     return result;
@@ -192,13 +242,14 @@ get_core::action get_core::slow() {
     return result;
   if (merged_done_) {
     // A repair that hangs: any other home will do as well.
-    result.repair = first_of(usable() & ~(current_ | repairing_ | failed_));
+    result.repair
+      = first_of(order_.places() & ~(current_ | repairing_ | failed_));
     repairing_ |= result.repair;
     if (result.repair == 0)
       repair_full_replicas(result);
     return result;
   }
-  auto extra = first_of(usable() & ~asked_);
+  auto extra = first_of(order_.places() & ~asked_);
   if (got_record_)
     ask_for_digests(extra, result);
   else
@@ -207,22 +258,25 @@ get_core::action get_core::slow() {
 }
 
 get_core::action get_core::conclude() {
+  auto& state = *comparison_;
   merged_done_ = true;
-  is_only_record_ = true;
-  for (size_t i = 1; i < record_count_; ++i)
-    merge_record(records_[i].parsed);
+  state.is_only_record = true;
+  for (size_t i = 1; i < state.record_count; ++i)
+    state.merge_record(state.records[i].parsed, policy_);
   home_set stale = 0;
-  for (auto home : order_) {
-    if (!contains(resolved_, home))
-      continue;
-    if (same_version(records_[index_of_[home]].parsed, merged()))
-      current_ |= only(home);
-    else
+  for (auto home : places_in(resolved_))
+    if (!state.is_only_record
+        && !same_version(state.records[state.index_of[home]].parsed, merged()))
       stale |= only(home);
+  current_ = resolved_ & ~stale;
+  if (value_suffices_ && state.is_only_record
+      && merged().siblings.size() == 1) {
+    agreed_value_ = merged().siblings.front();
+    agreed_record_ = state.records.front().bytes;
   }
   action result;
   if (stale != 0)
-    encode(merged(), merged_bytes_);
+    encode(merged(), state.merged_bytes);
   result.repair = stale;
   repairing_ = stale;
   if (!need_.overlaps_itself() || need_.met(current_)) {
@@ -242,7 +296,7 @@ void get_core::repair_full_replicas(action& what) {
 get_core::action get_core::judge_repair(action so_far) {
   if (closed_)
     return so_far;
-  auto missing = failed_ | (~usable() & 0xffff);
+  auto missing = failed_ | (~order_.places() & 0xffff);
   if (need_.met(current_)) {
     closed_ = true;
     so_far.answer = true;
@@ -252,7 +306,7 @@ get_core::action get_core::judge_repair(action so_far) {
   } else if (!need_.possible(missing)) {
     // No replica is spare any more, so all that are left get the record.
     repair_full_replicas(so_far);
-    so_far.repair |= usable() & ~(current_ | repairing_ | failed_);
+    so_far.repair |= order_.places() & ~(current_ | repairing_ | failed_);
     repairing_ |= so_far.repair;
   }
   return so_far;
@@ -262,8 +316,9 @@ get_core::action get_core::repaired(uint8_t home, const std::string& instead) {
   if (!contains(repairing_, home))
     return {};
   if (!closed_ && !instead.empty())
-    if (auto known = decode_record(corrections_.emplace_front(instead)))
-      merge_record(*known);
+    if (auto known
+        = decode_record(comparison_->corrections.emplace_front(instead)))
+      comparison_->merge_record(*known, policy_);
   repairing_ &= ~only(home);
   current_ |= only(home);
   return judge_repair({});

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <forward_list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,14 +39,34 @@ class get_core {
     record parsed;
     std::optional<uint64_t> hash;
   };
+  /// What a get needs only if it decodes records.
+  struct comparison {
+    /// An empty element of `records`.
+    collected& add_record();
+    std::optional<size_t> record_of_hash(uint64_t hash);
+    const record& result() const {
+      return is_only_record ? records.front().parsed : merged;
+    }
+    void merge_record(const record& x, conflict_policy policy);
+
+    /// Different records. Room for all is taken at once: views into it must
+    /// stay. Only the first `record_count` are in use.
+    std::vector<collected> records;
+    size_t record_count = 0;
+    /// By resolved home, its position in `records`.
+    std::array<uint8_t, home_order::capacity> index_of{};
+    /// The first record is the merged one, and `merged` is unused.
+    bool is_only_record = false;
+    record merged;
+    std::string merged_bytes;
+    /// What homes have made of the merged record; views point into these, too.
+    std::forward_list<std::string> corrections;
+    std::array<uint64_t, home_order::capacity> digests{};
+  };
 
 public:
   /// The memory of a finished get, which another can reuse.
-  class memory {
-    friend class get_core;
-    requirement need_;
-    std::vector<collected> records_;
-  };
+  using memory = std::unique_ptr<comparison>;
 
   struct action {
     home_set read = 0;
@@ -59,14 +80,14 @@ public:
   /// failed.
   get_core(const requirement& need, const home_order& order,
            conflict_policy policy, memory reused = {})
-    : need_(std::move(reused.need_)), order_(order), policy_(policy),
-      records_(std::move(reused.records_)) {
-    need_ = need;
-  }
-  /// Only the destructor may be called afterwards.
+    : need_(need), order_(order), policy_(policy),
+      comparison_(std::move(reused)) {}
+  /// Null if there is none. Only the destructor may be called afterwards.
   memory release();
 
-  action start();
+  /// `value_suffices`: the caller accepts `agreed_value` instead of `merged`.
+  /// Equal records with one sibling are then not decoded.
+  action start(bool value_suffices = false);
   /// `bytes`: the record of `home`, empty if it has none.
   action record_from(uint8_t home, shared_bytes bytes);
   /// `hash`: the `version_hash` of the record of `home`, which was asked for
@@ -84,14 +105,21 @@ public:
   /// one more.
   action slow();
 
-  /// The merged record; views point into the records collected here. Only once
-  /// an action said `repair` or `answer`.
-  const record& merged() const {
-    return is_only_record_ ? records_.front().parsed : merged_;
+  /// After `answer`, if a value suffices: the only sibling of a record that all
+  /// homes read have. Null otherwise.
+  const sibling* agreed_value() const {
+    return agreed_value_ ? &*agreed_value_ : nullptr;
   }
+  /// The bytes that `agreed_value` points into.
+  const shared_bytes& agreed_record() const {
+    return agreed_record_;
+  }
+  /// The merged record; views point into the records collected here. Only once
+  /// an action said `repair` or `answer`, and without an `agreed_value`.
+  const record& merged() const;
   /// Its bytes, for repairs.
   const std::string& merged_bytes() const {
-    return merged_bytes_;
+    return comparison_->merged_bytes;
   }
 
   bool answered() const {
@@ -128,26 +156,26 @@ public:
   }
 
 private:
-  /// An empty element of `records_`.
-  collected& add_record();
-  void merge_record(const record& x);
+  /// Before decoding: whether `bytes` equals the records so far, or is the
+  /// first record and need not be decoded. It is then kept.
+  bool agrees(shared_bytes& bytes);
+  /// Decodes the agreed record, if not done yet.
+  void start_decoding();
   action ask_more();
   /// After an answer: what is known now, and what follows.
   action progress();
   /// Finds the records that digests stand for.
   void match_digests();
-  std::optional<size_t> record_of_hash(uint64_t hash);
   /// Reads in full those whose digests match nothing.
   void fetch_differing(action& what);
   void ask_in_full(home_set homes, action& what);
   void ask_for_digests(home_set homes, action& what);
-  void resolve(uint8_t home, size_t index);
+  void resolve(uint8_t home);
   action conclude();
   action judge_repair(action so_far);
   void repair_full_replicas(action& what);
   /// The first by preference among `homes`; none if it is empty.
   home_set first_of(home_set homes) const;
-  home_set usable() const;
 
   requirement need_;
   home_order order_;
@@ -157,10 +185,8 @@ private:
   home_set digest_awaited_ = 0;
   home_set answered_ = 0;
   home_set failed_ = 0;
-  /// Homes whose record is among those collected, and which.
+  /// Homes whose record is known.
   home_set resolved_ = 0;
-  std::array<uint8_t, home_order::capacity> index_of_{};
-  std::array<uint64_t, home_order::capacity> digests_{};
   /// Homes that hold the merged record on disk, and those being given it.
   home_set current_ = 0;
   home_set repairing_ = 0;
@@ -170,16 +196,13 @@ private:
   bool got_record_ = false;
   bool merged_done_ = false;
   bool closed_ = false;
-  /// Different records. Room for all is taken at once: views into it must stay.
-  /// Only the first `record_count_` are in use.
-  std::vector<collected> records_;
-  size_t record_count_ = 0;
-  /// What homes have made of the merged record; views point into these, too.
-  std::forward_list<std::string> corrections_;
-  /// The first record is the merged one, and `merged_` is unused.
-  bool is_only_record_ = false;
-  record merged_;
-  std::string merged_bytes_;
+  bool value_suffices_ = false;
+  /// Until then, `comparison_` is unused and all resolved homes have returned
+  /// `agreed_record_`.
+  bool is_decoding_ = false;
+  memory comparison_;
+  shared_bytes agreed_record_;
+  std::optional<sibling> agreed_value_;
 };
 
 } // namespace covey::core

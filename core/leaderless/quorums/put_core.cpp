@@ -10,12 +10,6 @@ put_core::put_core(requirement need, bool strict, uint8_t homes)
   fallback_.fill(nobody);
 }
 
-void put_core::durable(uint8_t home) {
-  acked_ |= only(home);
-  // A home that was given up and answers late has it all the same.
-  failed_ &= ~acked_;
-}
-
 void put_core::failed(uint8_t home) {
   failed_ |= only(home) & ~acked_;
 }
@@ -24,21 +18,13 @@ void put_core::slow(uint8_t home) {
   slow_ |= only(home);
 }
 
-home_set put_core::unattended() const {
-  auto result = (failed_ | slow_) & unsettled();
-  for (uint8_t i = 0; i < max_homes; ++i)
-    if (fallback_[i] != nobody)
-      result &= ~only(i);
-  return result;
-}
-
 void put_core::set_fallback(uint8_t home, uint8_t place, bool counts) {
   fallback_[home] = place;
   counting_ &= ~only(home);
   if (place == here)
     return;
   COVEY_CHECK(place < max_places && !used(place));
-  used_ |= uint64_t{1} << place;
+  used_ |= only(place);
   if (counts)
     counting_ |= only(home);
 }
@@ -63,26 +49,6 @@ void put_core::kept(uint8_t home) {
 
 void put_core::give_up(uint8_t home) {
   given_up_ |= only(home);
-}
-
-bool put_core::possible() const {
-  auto hopeless = failed_;
-  for (uint8_t i = 0; i < max_homes && !strict_; ++i)
-    if (fallback_[i] != nobody && fallback_[i] != here)
-      hopeless &= ~(only(i) & counting_);
-  return need_.possible(hopeless);
-}
-
-put_core::verdict put_core::judge() {
-  if (answered_)
-    return verdict::wait;
-  answered_ = true;
-  if (need_.met(counted()))
-    return verdict::succeed;
-  if (!possible())
-    return verdict::fail;
-  answered_ = false;
-  return verdict::wait;
 }
 
 } // namespace covey::core

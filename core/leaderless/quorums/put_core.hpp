@@ -40,11 +40,21 @@ public:
   /// Sloppy puts count fallbacks, `strict` ones do not.
   put_core(requirement need, bool strict, uint8_t homes);
 
-  void durable(uint8_t home);
+  void durable(uint8_t home) {
+    acked_ |= only(home);
+    // A home that was given up and answers late has it all the same.
+    failed_ &= ~acked_;
+  }
   void failed(uint8_t home);
   void slow(uint8_t home);
   /// Homes that need a fallback and have none under way.
-  home_set unattended() const;
+  home_set unattended() const {
+    home_set result = 0;
+    for (auto i : places_in((failed_ | slow_) & unsettled()))
+      if (fallback_[i] == nobody)
+        result |= only(i);
+    return result;
+  }
   /// `place` is asked to store a hint for `home`, and for no other replica.
   /// `counts`: the hint may count towards the consistency level.
   void set_fallback(uint8_t home, uint8_t place, bool counts);
@@ -55,12 +65,26 @@ public:
   void kept(uint8_t home);
   /// No hint is stored for `home`, so repair must deliver the write.
   void give_up(uint8_t home);
-  verdict judge();
+  verdict judge() {
+    if (answered_)
+      return verdict::wait;
+    auto is_met = need_.met(counted());
+    answered_ = is_met || !possible();
+    if (!answered_)
+      return verdict::wait;
+    return is_met ? verdict::succeed : verdict::fail;
+  }
 
   /// True unless the level is out of reach.
-  bool possible() const;
+  bool possible() const {
+    auto hopeless = failed_;
+    for (auto i : places_in(strict_ ? 0 : failed_ & counting_))
+      if (fallback_[i] != nobody && fallback_[i] != here)
+        hopeless &= ~only(i);
+    return need_.possible(hopeless);
+  }
   bool used(uint8_t place) const {
-    return (used_ >> place & 1) != 0;
+    return place < max_places && contains(used_, place);
   }
   uint8_t fallback_of(uint8_t home) const {
     return fallback_[home];
@@ -95,7 +119,8 @@ public:
   /// The replicas that have the write. A sloppy put adds those with a hint, if
   /// the replicas alone will not meet the level in time.
   home_set counted() const {
-    auto by_homes = strict_ || need_.possible((failed_ | slow_) & ~acked_);
+    auto by_homes = strict_ || counted_hints_ == 0
+                    || need_.possible((failed_ | slow_) & ~acked_);
     return by_homes ? acked_ : acked_ | counted_hints_;
   }
   const requirement& need() const {
@@ -110,6 +135,7 @@ private:
 
   requirement need_;
   bool strict_;
+  bool answered_ = false;
   home_set all_;
   home_set acked_ = 0;
   home_set failed_ = 0;
@@ -121,9 +147,8 @@ private:
   home_set counting_ = 0;
   home_set given_up_ = 0;
   /// Fallbacks that were asked.
-  uint64_t used_ = 0;
+  home_set used_ = 0;
   std::array<uint8_t, max_homes> fallback_{};
-  bool answered_ = false;
 };
 
 } // namespace covey::core

@@ -11,6 +11,8 @@
 #include "covey/tests/actors/coordinator/coordinator_fixture.hpp"
 #include "covey/tests/core/failed_check.hpp"
 
+#include <random>
+
 namespace request_paths_test {
 
 using namespace covey;
@@ -31,7 +33,10 @@ struct fixture : test::node_fixture {
     r.level = {core::consistency_level::quorum, 0};
     r.started_us = now_us;
     r.deadline_us = now_us + 1'000'000;
-    CAF_REQUIRE(cx.planner.locate(r, core::keyspace_id("default")));
+    std::optional<uint16_t> slot;
+    if (verb == client_verb::scan)
+      slot = 0;
+    CAF_REQUIRE(cx.planner.locate(r, core::keyspace_id("default"), slot));
     return r;
   }
   const core::requirement& need(const pending_request& r) {
@@ -65,9 +70,74 @@ struct fixture : test::node_fixture {
     return path.on_response(*requests.find(t), t, a);
   }
 
+  /// Runs a get whose replicas hold `records`. `choices` seeds the order of
+  /// their responses, their failures and their digests. Adds the operations
+  /// that were sent to `log`.
+  client_answer run_get(pending_request& r,
+                        const std::vector<std::string>& records,
+                        uint64_t choices, std::vector<std::string>& log) {
+    std::mt19937_64 random{choices};
+    auto own = r.own;
+    std::vector<replica_op> open;
+    for (auto step = reads.start(r, need(r)); step != next_step::finish;) {
+      cx.router.take_batches([&](auto, const auto&, const auto& ops) {
+        open.insert(open.end(), ops.begin(), ops.end());
+      });
+      CAF_REQUIRE(!open.empty());
+      std::swap(open[random() % open.size()], open.back());
+      auto op = std::move(open.back());
+      open.pop_back();
+      auto t = ticket::unpack(op.id);
+      log.push_back(std::to_string(t.place) + std::string{op.payload()});
+      const auto& bytes = records[t.place];
+      auto a = refusal(op.id, errc::storage_failed);
+      if (random() % 8 == 0) {
+        a.kind = answer_kind::failed;
+      } else if (!op.is<replica_read>()) {
+        a.kind = answer_kind::durable;
+      } else if (op.as<replica_read>().digest_number != 0
+                 && random() % 3 == 0) {
+        a.kind = answer_kind::digest;
+        a.digest = core::version_hash(
+          core::decode_record(bytes).value_or(core::record{}));
+      } else {
+        a.kind = answer_kind::record;
+        a.bytes = bytes;
+      }
+      step = reads.on_response(r, t, a);
+    }
+    requests.remove(own);
+    reads.on_flush();
+    return std::move(responses(1)[0]);
+  }
+  /// Absent, or up to three siblings that may be deleted or expire about now.
+  std::string random_record(std::mt19937_64& random) const {
+    const std::string letters = "abcdefghijklmnopqrstuvwxyz";
+    core::record r;
+    for (auto n = random() % 4 == 0 ? random() % 4 : 1; n > 0; --n) {
+      core::write w;
+      w.fresh.id = {random() | 1, 1 + random() % 1000};
+      w.fresh.stamp = 1 + random() % 10;
+      w.fresh.request = {random() % 2 * n, 0};
+      w.fresh.tombstone = random() % 5 == 0;
+      if (random() % 2 == 0)
+        w.fresh.expires_at_ms = now_us / 1000 - 1 + random() % 3;
+      if (!w.fresh.tombstone)
+        w.fresh.value = std::string_view{letters}.substr(random() % 27);
+      if (random() % 2 == 0)
+        w.seen = r.seen;
+      core::apply(r, w, core::conflict_policy::siblings);
+    }
+    std::string result;
+    if (!r.empty())
+      core::encode(r, result);
+    return result;
+  }
+
   path_context cx{node, {}, {play_replica().handle}};
   request_table<pending_request> requests;
   update_path updates{cx};
+  read_path reads{cx, requests, updates};
   std::string record = test::coordinator_fixture::record_of({{5, 1}});
 };
 
@@ -83,6 +153,41 @@ CAF_TEST(the router ranks this node first and a slow replica last) {
     auto order = cx.router.rank(list);
     CAF_CHECK_EQUAL(list[*order.begin()], 0u);
     CAF_CHECK_EQUAL(list[*(order.end() - 1)], slow);
+  }
+}
+
+CAF_TEST(the rank follows changes of links and liveness) {
+  auto list = homes_of("default", "k");
+  using members = std::vector<core::member_index>;
+  auto ranked = [&] {
+    members result;
+    for (auto place : cx.router.rank(list))
+      result.push_back(list[place]);
+    return result;
+  };
+  CAF_CHECK_EQUAL(ranked(), (members{0, 1, 2}));
+  core::liveness_view liveness;
+  liveness.members.resize(3);
+  liveness.members[1].state = core::health::suspect;
+  cx.router.set_liveness(std::make_shared<core::liveness_view>(liveness));
+  CAF_CHECK_EQUAL(ranked(), (members{0, 2, 1}));
+  node->disk.catching_up = true;
+  CAF_CHECK_EQUAL(ranked(), (members{2, 0, 1}));
+  cx.router.set_link(2, replica_actor{});
+  CAF_CHECK_EQUAL(ranked(), (members{0, 1}));
+}
+
+CAF_TEST(a cached requirement is not used for another data centre) {
+  cx.router.set_view(next_view([](core::epoch& x) {
+    x.members[2].data_centre = "far";
+  }));
+  auto& r = pending(client_verb::get);
+  r.level = {core::consistency_level::local_quorum, 0};
+  for (int i = 0; i < 2; ++i) {
+    r.local.clear();
+    CAF_CHECK_EQUAL(need(r).needed(), 2u);
+    r.local = "far";
+    CAF_CHECK_EQUAL(need(r).needed(), 1u);
   }
 }
 
@@ -137,7 +242,11 @@ CAF_TEST(a write that meets a full disk is forwarded with its value) {
   auto full = refusal(sent(1)[0].id, errc::disk_full);
   CAF_REQUIRE(path.on_response(r, ticket::unpack(full.id), full)
               == next_step::forward);
-  CAF_CHECK(r.as<early_put>().op.payload() == "v");
+  const auto& kept = *r.as<early_put>().op;
+  CAF_CHECK(kept.payload() == "v" && kept.key == r.key);
+  CAF_CHECK(kept.level.level == core::consistency_level::quorum);
+  CAF_CHECK_EQUAL(kept.keyspace, r.keyspace->id);
+  CAF_CHECK_EQUAL(kept.deadline_us, r.deadline_us);
 }
 
 CAF_TEST(forwarding tries each other replica once) {
@@ -162,22 +271,76 @@ CAF_TEST(a local hint does not count towards the level) {
 }
 
 CAF_TEST(gets share reads until those are sent and then share repairs) {
-  read_path path{cx, requests, updates};
   for (int i = 0; i < 3; ++i) {
     auto& r = pending(client_verb::get);
-    path.start(r, need(r));
+    reads.start(r, need(r));
     if (i == 1)
-      path.on_flush();
+      reads.on_flush();
   }
-  auto reads = sent(4);
-  for (size_t i = 0; i < reads.size(); ++i)
-    reply(path, reads[i], answer_kind::record, i < 2 ? "" : record);
+  auto ops = sent(4);
+  for (size_t i = 0; i < ops.size(); ++i)
+    reply(reads, ops[i], answer_kind::record, i < 2 ? "" : record);
   auto repair = sent(1)[0];
   CAF_CHECK(repair.payload() == record);
-  CAF_CHECK(reply(path, repair, answer_kind::durable) == next_step::finish);
+  CAF_CHECK(reply(reads, repair, answer_kind::durable) == next_step::finish);
   for (const auto& a : responses(3))
     CAF_CHECK_EQUAL(a.values, std::vector<std::string>{"v5"});
   CAF_CHECK_EQUAL(requests.size(), 1u);
+}
+
+CAF_TEST(a plain get sends and returns the same as a general one) {
+  size_t plain_results = 0;
+  for (uint64_t seed = 1; seed <= 1500; ++seed) {
+    std::mt19937_64 random{seed};
+    auto ks = keyspace("default");
+    ks.policy = seed % 2 == 0 ? core::conflict_policy::lww : ks.policy;
+    ks.emptied_us = random() % 4;
+    std::vector<std::string> records(3, random_record(random));
+    for (auto& x : records)
+      if (random() % 6 == 0)
+        x = random_record(random);
+    core::consistency level{core::consistency_level::number,
+                            static_cast<uint32_t>(1 + random() % 3)};
+    std::vector<std::string> logs[2];
+    auto get = [&](bool accepts_plain) {
+      auto& r = pending(client_verb::get);
+      r.keyspace = &ks;
+      r.level = level;
+      r.latest_only = true;
+      r.accepts_plain = accepts_plain;
+      return run_get(r, records, seed, logs[accepts_plain ? 1 : 0]);
+    };
+    auto general = get(false);
+    auto plain = get(true);
+    if (plain.is_plain) {
+      ++plain_results;
+      plain.values.push_back(plain.reply.str());
+      if (plain.plain_expires_at_ms != 0)
+        plain.expires_at_ms.push_back(plain.plain_expires_at_ms);
+    }
+    auto visible = [](const client_answer& a) {
+      return std::tuple{a.code,           a.text,     a.values, a.expires_at_ms,
+                        a.charge.bytes(), a.answered, a.needed};
+    };
+    if (general.is_plain || visible(plain) != visible(general)
+        || logs[0] != logs[1])
+      CAF_FAIL("seed " << seed);
+  }
+  CAF_CHECK_GREATER(plain_results, 200u);
+}
+
+CAF_TEST(a get that needs a version does not share a plain response) {
+  for (auto accepts_plain : {true, true, false}) {
+    auto& r = pending(client_verb::get);
+    r.latest_only = true;
+    r.accepts_plain = accepts_plain;
+    reads.start(r, need(r));
+  }
+  for (const auto& op : sent(4))
+    reply(reads, op, answer_kind::record, record);
+  auto all = responses(3);
+  CAF_CHECK(all[0].reply.view() == "v5" && all[1].reply.view() == "v5");
+  CAF_CHECK(!all[2].is_plain && all[2].version != 0);
 }
 
 CAF_TEST(a scan finishes when a quorum has sent its page) {

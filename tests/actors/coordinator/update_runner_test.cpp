@@ -20,7 +20,8 @@ struct fixture : test::node_fixture {
   fixture() {
     route.view = view;
     route.replicas = homes_of("default", "k");
-    route.plan.need.parts = {{core::first_homes(3), 2}};
+    route.plan.need = *core::requirement_of(
+      {core::consistency_level::quorum, 0}, {"a", "a", "a"}, "a");
     route.plan.reachable = core::first_homes(3);
   }
   /// Submits a transaction of `steps` increments, or one plain increment.

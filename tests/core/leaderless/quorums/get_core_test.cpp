@@ -216,6 +216,49 @@ CAF_TEST(equal records are answered and nothing is written) {
   CAF_CHECK_EQUAL(get.merged().siblings.size(), 1u);
 }
 
+CAF_TEST(a value that suffices points into the first of equal records) {
+  for (auto sends_digest : {false, true}) {
+    auto get = get_of(consistency_level::quorum);
+    get.start(true);
+    auto first = shared_bytes::copy_of(x1);
+    CAF_CHECK(nothing(get.record_from(0, first)));
+    auto what = sends_digest ? get.digest_from(1, digest_of(x1))
+                             : get.record_from(1, x1);
+    CAF_REQUIRE(what.answer && get.settled() && get.agreed_value() != nullptr);
+    CAF_CHECK_EQUAL(first.slice(get.agreed_value()->value).str(), "some value");
+    CAF_CHECK(get.agreed_record().view().data() == first.view().data());
+  }
+}
+
+CAF_TEST(records that differ have no agreed value) {
+  auto get = get_of(consistency_level::quorum);
+  get.start(true);
+  get.record_from(0, x1);
+  CAF_CHECK_EQUAL(get.record_from(1, y1).repair, 0b011u);
+  CAF_CHECK(get.agreed_value() == nullptr);
+  CAF_CHECK_EQUAL(get.merged().siblings.size(), 2u);
+}
+
+CAF_TEST(a malformed record is a failure even if its value is intact) {
+  auto get = get_of(consistency_level::quorum);
+  get.start(true);
+  CAF_CHECK_EQUAL(get.record_from(0, x1 + "garbage").read, 0b100u);
+}
+
+CAF_TEST(a get that reuses memory sees nothing of the earlier one) {
+  auto first = get_of(consistency_level::one);
+  first.start();
+  first.record_from(0, x1);
+  auto need = first.need();
+  auto memory = first.release();
+  CAF_REQUIRE(memory != nullptr);
+  get_core second{need, {0}, siblings, std::move(memory)};
+  second.start();
+  CAF_REQUIRE(second.record_from(0, y1).answer);
+  CAF_REQUIRE_EQUAL(second.merged().siblings.size(), 1u);
+  CAF_CHECK((second.merged().siblings.front().id == dot{2, 1}));
+}
+
 CAF_TEST(homes without the key agree that it does not exist) {
   auto get = get_of(consistency_level::quorum);
   get.start();
