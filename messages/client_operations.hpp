@@ -178,7 +178,8 @@ struct client_op
   uint64_t deadline_us = 0;
   core::epoch_id epoch;
   core::key_bytes key;
-  /// The slot of `key` in this keyspace, if the sender has computed it.
+  /// The slot of `key` in this keyspace as of `epoch`, if the sender has
+  /// computed it.
   std::optional<uint16_t> key_slot;
   /// The data centre that LOCAL levels refer to. Empty: that of this node.
   std::string local;
@@ -203,11 +204,35 @@ struct client_op
     return x != nullptr && x->what == core::feed_request::kind::wait;
   }
   /// The value, command, record or prefix in the body; empty for a get.
-  std::string_view payload() const;
+  std::string_view payload() const {
+    if (is<client_get>())
+      return "";
+    if (const auto* x = find<client_put>())
+      return x->value.view();
+    if (const auto* x = find<partition_operation>())
+      return x->operation.view();
+    if (const auto* x = find<client_mutate>())
+      return x->command.view();
+    if (const auto* x = find<client_restore>())
+      return x->record.view();
+    if (const auto* x = find<page_read>())
+      return x->prefix.view();
+    return "";
+  }
   /// The encoded context of a put or mutation; otherwise empty.
-  std::string_view context() const;
+  std::string_view context() const {
+    if (const auto* x = find<client_put>())
+      return x->context;
+    if (const auto* x = find<client_mutate>())
+      return x->context;
+    return "";
+  }
   /// Bytes of key, payload and context.
-  size_t size() const;
+  size_t size() const {
+    if (const auto* transact = find<client_transact>())
+      return transact->bytes;
+    return key.size() + payload().size() + context().size();
+  }
 };
 
 struct scan_entry {

@@ -200,32 +200,24 @@ errc admission::authorize(const client_op& op, const std::string& keyspace,
   return errc::permission_denied;
 }
 
-errc admission::validate(client_op& op, const core::cluster_view& view,
-                         const std::string& keyspace, std::string& text) {
-  const auto* ks = view.find_keyspace(keyspace);
-  if (ks == nullptr || ks->removed) {
-    // The Redis port passes an id, so an unknown keyspace has no name here.
-    text = keyspace.empty() ? "the keyspace does not exist; create it, or "
-                              "check the name (for Redis: redis.databases)"
-                            : "there is no keyspace " + keyspace.substr(0, 64);
-    return errc::unknown_keyspace;
-  }
-  op.keyspace = ks->id;
-  if (auto code = check_sizes(op, *ks, text); code != errc::none)
+errc admission::validate(client_op& op, const core::placed_keyspace& ks,
+                         uint64_t now_us, std::string& text) {
+  op.keyspace = ks.id;
+  if (auto code = check_sizes(op, ks, text); code != errc::none)
     return code;
   if (const auto* feed = op.find<client_feed_read>())
-    if (text = feed_refusal(feed->what, *ks); !text.empty())
+    if (text = feed_refusal(feed->what, ks); !text.empty())
       return errc::bad_message;
   // Other keyspaces ignore the snapshot fields of a scan.
-  if (op.is<client_pin>() && !ks->is_linearizable())
+  if (op.is<client_pin>() && !ks.is_linearizable())
     op.body = client_scan{op.as<page_read>()};
   if (const auto* scan = op.find<client_scan>(); scan != nullptr && scan->range)
     if (auto code
-        = check_scan_range(*scan->range, *ks, config_.max_key_bytes, text);
+        = check_scan_range(*scan->range, ks, config_.max_key_bytes, text);
         code != errc::none)
       return code;
   if (auto* mutation = op.find<client_mutate>();
-      mutation != nullptr && mutation->transaction && ks->is_mergeable())
+      mutation != nullptr && mutation->transaction && ks.is_mergeable())
     if (auto code
         = convert_to_batch(*mutation, config_.max_transaction_bytes, text);
         code != errc::none)
@@ -242,12 +234,11 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
     return errc::unknown_level;
   }
   const auto* transact = op.find<client_transact>();
-  if (ks->read_only && write != nullptr
+  if (ks.read_only && write != nullptr
       && (transact == nullptr || transact->body.writes())) {
-    text = "keyspace " + ks->name + " is read-only";
+    text = "keyspace " + ks.name + " is read-only";
     return errc::read_only;
   }
-  auto now_us = node_->wall_us();
   op.deadline_us = effective_deadline(op.deadline_us, now_us);
   if (op.deadline_us < now_us
       || (write != nullptr && write->begin_by_us != 0
@@ -260,13 +251,13 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
     if (op.is<client_put>() && op.as<client_put>().tombstone)
       value->expires_at_ms = 0;
     // The leader of a partition applies the default that its log has.
-    else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0
-             && !ks->is_linearizable())
+    else if (value->expires_at_ms == 0 && ks.default_ttl_s != 0
+             && !ks.is_linearizable())
       value->expires_at_ms
-        = ttl_start_us(*node_) / 1000 + ks->default_ttl_s * 1000;
+        = ttl_start_us(*node_) / 1000 + ks.default_ttl_s * 1000;
   }
   // A leader stores the result for each ID, and its batches need none.
-  auto is_batched = op.is<partition_operation>() && ks->is_linearizable();
+  auto is_batched = op.is<partition_operation>() && ks.is_linearizable();
   if (write != nullptr && !write->request && !is_batched) {
     write->request = {random_(), random_()};
     // The client does not know this ID, so it cannot retry under it.
@@ -375,12 +366,13 @@ admission::exceeded_read_limit(uint64_t page_bytes,
   return nullptr;
 }
 
-admission::reservation admission::reserve(const client_op& op,
-                                          client_session* session) {
-  reservation held{op.verb(),          op.size(),
-                   op.page_bytes(),    node_->wall_us(),
-                   op.deadline_us,     op.is<partition_operation>(),
-                   op.waits_for_feed()};
+request_reservation admission::reserve(const client_op& op,
+                                       client_session* session,
+                                       uint64_t now_us) {
+  request_reservation held{op.verb(),           op.is<partition_operation>(),
+                           op.waits_for_feed(), op.page_bytes(),
+                           op.size(),           now_us,
+                           op.deadline_us};
   if (held.is_wait) {
     ++waits_;
     if (session != nullptr)
@@ -401,8 +393,9 @@ admission::reservation admission::reserve(const client_op& op,
   return held;
 }
 
-void admission::release(const reservation& held, const client_answer& response,
-                        client_session* session, uint64_t now_us) {
+void admission::release(const request_reservation& held,
+                        const client_answer& response, client_session* session,
+                        uint64_t now_us) {
   if (held.is_wait) {
     --waits_;
     if (session != nullptr)
@@ -431,6 +424,7 @@ void admission::release(const reservation& held, const client_answer& response,
 
 void admission::share_load() {
   auto& worker = node_->worker;
+  worker.counters.inflight.store(requests_, std::memory_order_relaxed);
   worker.counters.inflight_bytes.store(bytes_, std::memory_order_relaxed);
   bytes_elsewhere_ = worker.total(&node_counters::inflight_bytes) - bytes_;
 }

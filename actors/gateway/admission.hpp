@@ -7,6 +7,7 @@
 #include "covey/actors/node/quota_gate.hpp"
 #include "covey/core/flow/answer_forecast.hpp"
 #include "covey/core/flow/load_limit.hpp"
+#include "covey/messages/request_gate.hpp"
 
 #include <random>
 #include <string>
@@ -16,21 +17,6 @@ namespace covey {
 /// Wherever a method takes a session, null means a request without one.
 class admission {
 public:
-  /// The capacity that one admitted request holds.
-  struct reservation {
-    client_verb verb = client_verb::put;
-    size_t bytes = 0;
-    /// The page size of a scan, otherwise 0.
-    uint64_t page_bytes = 0;
-    uint64_t admitted_us = 0;
-    uint64_t deadline_us = 0;
-    /// The request may have waited for a long operation past its deadline.
-    bool is_patient = false;
-    /// A wait for a change feed is idle and returns no data, so it counts
-    /// toward no limit or statistic of the other requests.
-    bool is_wait = false;
-  };
-
   admission(gateway_config config, node_context_ptr node);
 
   /// Checks the rights of a native client. The front ends of this node check
@@ -39,8 +25,8 @@ public:
                  const caf::strong_actor_ptr& sender, std::string& text) const;
   /// Validates `op` and fills in its keyspace ID and its default deadline,
   /// expiry and request ID. On failure, `text` may receive details.
-  errc validate(client_op& op, const core::cluster_view& view,
-                const std::string& keyspace, std::string& text);
+  errc validate(client_op& op, const core::placed_keyspace& ks, uint64_t now_us,
+                std::string& text);
   /// Applies the keyspace's quotas to a valid request. The ports of this node
   /// apply the rate quota themselves, to each command.
   errc apply_quotas(const client_op& op, const core::placed_keyspace& ks,
@@ -49,19 +35,16 @@ public:
   errc check_limits(const client_op& op, const client_session* session,
                     std::string& text) const;
   /// Counts `op` as in flight until the reservation is released.
-  reservation reserve(const client_op& op, client_session* session);
+  request_reservation reserve(const client_op& op, client_session* session,
+                              uint64_t now_us);
   /// Also feeds the response's latency and size into the adaptive limits.
-  void release(const reservation& held, const client_answer& response,
+  void release(const request_reservation& held, const client_answer& response,
                client_session* session, uint64_t now_us);
-  /// The requests in flight, without waits for a change feed.
-  uint64_t requests() const {
-    return requests_;
-  }
   /// The conditions for a cluster change. A deadline of 0 means the default.
   change_terms terms_for_change(uint64_t deadline_us) const;
 
-  /// Publishes the size of the requests in flight, and reads that of the other
-  /// workers. Call it once per batch.
+  /// Publishes the number and size of the requests in flight, and reads the
+  /// size of those of the other workers. Call it once per batch.
   void share_load();
   /// Adapts the request limit to recent latency, and publishes the p99.
   void tick();

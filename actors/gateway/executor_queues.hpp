@@ -29,16 +29,24 @@ public:
     queues_.push_back({cache_host, {}});
   }
 
-  void add(client_op&& op, const core::keyspace& ks) {
-    if (ks.is_cache()) {
-      add_to_batch(queues_.back().ops, std::move(op));
-      return;
+  /// Copies or moves a request to the end of its executor's batch, and returns
+  /// that batch.
+  template <class Op>
+  std::vector<client_op>& add(Op&& op, const core::keyspace& ks) {
+    auto* to = &queues_.back();
+    std::optional<uint16_t> key_slot;
+    if (ks.is_linearizable()) {
+      auto hosts = static_cast<uint32_t>(queues_.size()) - 1 - coordinators_;
+      auto host = hosts > 1 ? core::worker_of(partition_of(op, ks), hosts) : 0;
+      to = &queues_[coordinators_ + host];
+    } else if (!ks.is_cache()) {
+      auto slot = static_cast<uint16_t>(slot_of(op, ks));
+      if (!has_own_slot(op))
+        key_slot = slot;
+      to = &queues_.at(core::shard_of(slot, coordinators_));
     }
-    auto hosts = static_cast<uint32_t>(queues_.size()) - 1 - coordinators_;
-    auto i = ks.is_linearizable()
-               ? coordinators_ + core::worker_of(partition_of(op, ks), hosts)
-               : core::shard_of(slot_of(op, ks), coordinators_);
-    add_to_batch(queues_.at(i).ops, std::move(op));
+    add_to_batch(to->ops, std::forward<Op>(op)).key_slot = key_slot;
+    return to->ops;
   }
 
   /// Calls `send(executor, ops)` for each queue that is not empty.

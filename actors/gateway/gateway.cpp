@@ -11,19 +11,14 @@
 
 namespace covey {
 
-namespace {
-
-constexpr const char* verb_names[] = {"", "put", "get", "scan"};
-
-} // namespace
-
 client_session* gateway_state::sender_session() {
   return sessions_->find(
     caf::actor_cast<caf::actor_addr>(self_->current_sender()));
 }
 
 request_decoder gateway_state::decoder(const client_session* sender) const {
-  return {*node_, *view_, config_.max_page_bytes, sender != nullptr};
+  return {*node_, *dispatcher_->view, config_.max_page_bytes,
+          sender != nullptr};
 }
 
 void gateway_state::on_hello(const wire::ClientHello& hello) {
@@ -46,7 +41,7 @@ void gateway_state::on_hello(const wire::ClientHello& hello) {
   }
   if (!session->output.empty())
     send_output(*session);
-  self_->send(client, sessions_->welcome(*session, hello, *view_));
+  self_->send(client, sessions_->welcome(*session, hello, *dispatcher_->view));
 }
 
 template <class Reply, class Request>
@@ -112,7 +107,7 @@ void gateway_state::on_local_requests(client_ops& batch) {
     in_flight request;
     request.client_id = op.id;
     request.recipient = batch.from;
-    const auto* ks = view_->find_keyspace(op.keyspace);
+    const auto* ks = dispatcher_->view->find_keyspace(op.keyspace);
     static const std::string unknown;
     submit(std::move(op), ks != nullptr ? ks->name : unknown,
            std::move(request), nullptr);
@@ -123,18 +118,16 @@ void gateway_state::on_local_requests(client_ops& batch) {
 
 void gateway_state::submit(client_op&& op, const std::string& keyspace,
                            in_flight&& request, client_session* session) {
-  op.epoch = view_->id();
   std::string error;
-  auto code
-    = admission_->authorize(op, keyspace, self_->current_sender(), error);
-  if (code == errc::none)
-    code = admission_->validate(op, *view_, keyspace, error);
-  const auto* ks = view_->find_keyspace(keyspace);
+  const auto* ks = dispatcher_->view->find_keyspace(keyspace);
   auto counts = !std::holds_alternative<client_asker_actor>(request.recipient);
+  auto code = dispatcher_->limits.authorize(op, keyspace,
+                                            self_->current_sender(), error);
   if (code == errc::none)
-    code = admission_->apply_quotas(op, *ks, !counts, error);
-  if (code == errc::none)
-    code = admission_->check_limits(op, session, error);
+    code = ks == nullptr || ks->removed
+             ? unknown_keyspace_error(keyspace, error)
+             : dispatcher_->admit(op, *ks, {session, !counts},
+                                  request.reservation, error);
   if (counts && ks != nullptr && !op.waits_for_feed())
     request.latencies = &config_.latencies->of(ks->id, ks->name);
   if (code != errc::none) {
@@ -147,20 +140,11 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
     respond(request, refusal, session);
     return;
   }
-  if (!op.is<page_read>() && !op.key.empty())
-    hot_keys_.note(op.keyspace, op.key);
   note_pin_owner(op, *node_, self_->current_sender());
-  request.reservation = admission_->reserve(op, session);
-  if (node_->log->should_log(spdlog::level::debug))
-    node_->log->debug(
-      "gateway: {} of {:?} in {} for {:?}",
-      verb_names[static_cast<size_t>(op.verb())], op.key.view(), ks->name,
-      session != nullptr ? session->agent : "a client without a session");
   ticket id;
   *requests_.add(id) = std::move(request);
   op.id = id.pack();
   executors_->add(std::move(op), *ks);
-  node_->worker.counters.inflight = admission_->requests();
 }
 
 void gateway_state::on_responses(client_answers& batch) {
@@ -172,16 +156,7 @@ void gateway_state::on_responses(client_answers& batch) {
       continue;
     auto* session = sessions_->find(request->session);
     const auto& held = request->reservation;
-    admission_->release(held, response, session, now_us);
-    // The client has stopped waiting, so the values are not worth sending.
-    if (held.verb != client_verb::put && response.code == errc::none
-        && !held.is_patient && held.deadline_us < now_us) {
-      ++node_->worker.counters.answers_late;
-      response = error_response(
-        errc::timed_out,
-        "the read finished after its deadline; use a longer timeout");
-      response.verb = held.verb;
-    }
+    dispatcher_->release(held, response, session, now_us);
     ended_request ended{held.verb, cause_of(response)};
     ended.duration_us = now_us - std::min(now_us, held.admitted_us);
     if (request->latencies != nullptr)
@@ -191,9 +166,6 @@ void gateway_state::on_responses(client_answers& batch) {
     requests_.remove(id);
   }
   recycle(batch.answers);
-  node_->worker.counters.inflight = admission_->requests();
-  if (requests_.size() == 0 && drained_.pending())
-    drained_.deliver(true);
   schedule_flush();
 }
 
@@ -205,15 +177,15 @@ void gateway_state::respond(in_flight& request, client_answer& response,
     return to_local_.add(*local, std::move(response));
   response.code = public_code(response.code);
   if (session != nullptr) {
-    if (sessions_->append(*session, response, view_->id()))
+    if (sessions_->append(*session, response, dispatcher_->view->id()))
       send_output(*session);
   } else if (auto* put = std::get_if<put_promise>(to)) {
     wire::PutReply reply;
-    to_wire(response, view_->id(), reply);
+    to_wire(response, dispatcher_->view->id(), reply);
     put->deliver(std::move(reply));
   } else if (auto* get = std::get_if<get_promise>(to)) {
     wire::GetReply reply;
-    to_wire(response, view_->id(), reply);
+    to_wire(response, dispatcher_->view->id(), reply);
     get->deliver(std::move(reply));
   } else if (auto* scan = std::get_if<scan_promise>(to)) {
     wire::ScanReply reply;
@@ -243,7 +215,7 @@ void gateway_state::schedule_flush() {
 }
 
 void gateway_state::flush() {
-  admission_->share_load();
+  dispatcher_->limits.share_load();
   auto me = caf::actor_cast<client_asker_actor>(self_);
   executors_->take_all([&](const auto& to, auto ops) {
     self_->send(to, client_ops{me, std::move(ops)});
@@ -255,12 +227,15 @@ void gateway_state::flush() {
     send_output(session);
   });
   evict_sessions();
+  if (drained_.pending() && requests_.size() == 0
+      && !dispatcher_->has_port_requests())
+    drained_.deliver(true);
 }
 
 local_gateway_actor::behavior_type
 gateway_state::handlers(const admin_actor& admin) {
   auto delegate_change = [this, admin](auto& in) {
-    auto terms = admission_->terms_for_change(
+    auto terms = dispatcher_->limits.terms_for_change(
       decoder(sender_session()).local_time(in.deadline_us()));
     return self_->delegate(admin, std::move(in), terms);
   };
@@ -311,25 +286,29 @@ gateway_state::handlers(const admin_actor& admin) {
     },
     [this](const traffic_query& in) {
       auto clients = config_.clients->busiest(in.max_clients, node_->wall_us());
-      return traffic_report{hot_keys_.hottest(in.max_hot_keys), clients};
+      return traffic_report{dispatcher_->hot_keys.hottest(in.max_hot_keys),
+                            clients};
     },
     [this](view_atom, view_ptr& next) {
-      view_ = std::move(next);
+      dispatcher_->view = std::move(next);
     },
     [this](go_atom) {
       flush_scheduled_ = false;
       flush();
     },
     [this](tick_atom) {
-      admission_->tick();
+      dispatcher_->limits.tick();
       sessions_->mark_stalled();
       evict_sessions();
     },
     [this](drain_atom) {
-      admission_->close();
+      dispatcher_->limits.close();
       drained_ = self_->make_response_promise<bool>();
-      if (requests_.size() == 0)
-        drained_.deliver(true);
+      dispatcher_->on_ports_idle = [me = self_->address()] {
+        if (auto to = caf::actor_cast<caf::actor>(me))
+          caf::anon_send(to, go_atom::value);
+      };
+      flush();
       return drained_;
     },
   };
@@ -341,9 +320,10 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
                      const admin_actor& admin) {
   config_ = config;
   node_ = node;
-  view_ = node->newest_view();
   executors_.emplace(coordinators, config.partitions, config.cache);
-  admission_.emplace(config, node);
+  dispatcher_
+    = std::make_shared<request_dispatcher>(config, node, coordinators);
+  node->worker.gate = dispatcher_;
   sessions_.emplace(config, node);
   node->cluster.callers.gateway_ids[node->worker.index] = self_->id();
   // A crashed gateway leaves its last value behind.

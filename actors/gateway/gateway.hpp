@@ -3,12 +3,10 @@
 
 #pragma once
 
-#include "covey/actors/gateway/admission.hpp"
 #include "covey/actors/gateway/client_sessions.hpp"
-#include "covey/actors/gateway/executor_queues.hpp"
 #include "covey/actors/gateway/request_decoder.hpp"
+#include "covey/actors/gateway/request_dispatcher.hpp"
 #include "covey/actors/node/grouped.hpp"
-#include "covey/core/flow/hot_keys.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/messages/request_table.hpp"
@@ -47,7 +45,7 @@ private:
     std::variant<std::monostate, put_promise, get_promise, scan_promise,
                  client_asker_actor>
       recipient;
-    admission::reservation reservation;
+    request_reservation reservation;
     /// Null for a front end, which counts its commands itself.
     keyspace_latencies* latencies = nullptr;
   };
@@ -61,7 +59,7 @@ private:
   template <class Reply, class Request>
   caf::typed_response_promise<Reply> on_request(Request& in);
   void on_batch(const std::string& bytes);
-  /// Handles requests from protocol front ends on this node.
+  /// Handles requests from actors of this node that run on any thread.
   void on_local_requests(client_ops& batch);
   void on_responses(client_answers& batch);
 
@@ -78,13 +76,11 @@ private:
   local_gateway_actor::pointer self_;
   gateway_config config_;
   node_context_ptr node_;
-  view_ptr view_;
   // Constructed by `start`.
-  std::optional<admission> admission_;
+  std::shared_ptr<request_dispatcher> dispatcher_;
   std::optional<client_sessions> sessions_;
   std::optional<executor_queues> executors_;
   request_table<in_flight> requests_;
-  core::hot_keys hot_keys_;
   grouped<client_asker_actor, client_answer> to_local_;
   bool flush_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

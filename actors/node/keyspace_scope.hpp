@@ -22,9 +22,13 @@ public:
       is_ordered_(ks.layout.is_ordered), may_span_(ks.layout.has_transactions) {
   }
 
+  /// What `slot` returns if `key` is the first key.
+  uint16_t slot_of(std::string_view key) const {
+    return partitions_ > 1 && !is_ordered_ ? core::slot_of(key, true)
+                                           : uint16_t{0};
+  }
   void add(std::string_view key) {
-    auto slot = partitions_ > 1 && !is_ordered_ ? core::slot_of(key, true)
-                                                : uint16_t{0};
+    auto slot = slot_of(key);
     if (!slot_)
       first_.assign(key);
     else if (*slot_ != slot || (!has_leader() && key != first_.view())
@@ -68,16 +72,27 @@ struct keyspace_scope {
   uint32_t keyspace = 0;
   core::consistency level;
 
+  /// The body is a `client_get`.
+  client_op operation_for(std::string_view key) const {
+    client_op op;
+    op.keyspace = keyspace;
+    op.level = level;
+    op.latest_only = true;
+    op.key.assign(key);
+    return op;
+  }
   template <class Body>
   client_op operation(std::string_view key, Body body) const {
-    return {{std::move(body)}, 0, keyspace, level, true, 0, {}, key, {}};
+    auto op = operation_for(key);
+    op.body.template emplace<Body>(std::move(body));
+    return op;
   }
 
   /// Deletes the key if there is no value.
   client_op put(std::string_view key, std::optional<core::shared_bytes> value,
                 uint64_t expires_at_ms = 0) const {
-    auto op = operation(key, client_put{});
-    auto& body = op.as<client_put>();
+    auto op = operation_for(key);
+    auto& body = op.emplace<client_put>();
     body.replaces = true;
     body.tombstone = !value;
     body.expires_at_ms = expires_at_ms;

@@ -8,10 +8,9 @@
 namespace covey {
 
 keyspace_meter& quota_gate::meter(uint32_t keyspace) {
-  auto*& result = meters_[keyspace];
-  if (result == nullptr)
-    result = &node_->cluster.meters.of(keyspace);
-  return *result;
+  if (const auto* known = meters_.find(keyspace))
+    return **known;
+  return *(meters_[keyspace] = &node_->cluster.meters.of(keyspace));
 }
 
 std::optional<uint64_t>

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/flat_table.hpp"
 
 #include <atomic>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 namespace covey {
 
@@ -32,7 +32,7 @@ private:
   keyspace_meter& meter(uint32_t keyspace);
 
   node_context_ptr node_;
-  std::unordered_map<uint32_t, keyspace_meter*> meters_;
+  core::flat_table<keyspace_meter*> meters_;
 };
 
 /// The error text for a request that `quota_gate::admit` has refused.

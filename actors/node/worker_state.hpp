@@ -13,6 +13,8 @@
 
 namespace covey {
 
+class request_gate;
+
 /// The size of a cache line keeps the counters of two workers apart.
 struct alignas(64) worker_state {
   using counter = std::atomic<uint64_t> node_counters::*;
@@ -23,6 +25,8 @@ struct alignas(64) worker_state {
   /// Every worker of the node, including this one.
   const std::deque<worker_state>& all;
   const uint32_t index;
+  /// Only for the worker's own thread. Its gateway sets it at every start.
+  std::weak_ptr<request_gate> gate;
   /// Actors outside the event loops count on worker 0.
   node_counters counters;
   /// Only for the worker's own thread. Its gateway publishes the percentiles.

@@ -2,83 +2,71 @@
 
 #pragma once
 
-#include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
+#include "covey/actors/ports/pending_call.hpp"
 #include "covey/core/base/flat_table.hpp"
+#include "covey/core/base/linked_queue.hpp"
 
-#include <list>
 #include <memory>
-#include <vector>
 
 namespace covey {
 
+class call_pipeline;
+
+/// The calls of one connection for one partition, or for one key of a
+/// leaderless keyspace. It exists in the worker's `call_slots` while it has
+/// calls.
+struct call_lane : core::pool_slot {
+  std::shared_ptr<call_pipeline> owner;
+  /// Its key in the owner's table.
+  uint64_t target = 0;
+  core::linked_queue<pending_call> calls;
+  /// How many of the calls the request in flight has.
+  size_t sent = 0;
+  /// Among the unsent lanes of its owner, or the lanes of its request.
+  call_lane* next = nullptr;
+};
+
 /// Keeps one request in flight for each lane, so that calls cannot overtake
-/// each other. Calls that arrive meanwhile form the next request. A lane is a
-/// partition, or a key of a leaderless keyspace.
+/// each other. Calls that arrive meanwhile form the next request.
 ///
 /// The caller limits the calls in flight, and does not change the keyspace or
 /// the consistency level while there are any.
 class call_pipeline : public std::enable_shared_from_this<call_pipeline> {
 public:
-  struct call {
-    /// In a leaderless keyspace, the key follows the procedure's name.
-    core::argument_list arguments;
-    reply_to done;
-    bool writes = false;
-    /// A request may be stale only if all of its calls may.
-    bool may_be_stale = false;
-    /// In a linearizable keyspace.
-    uint16_t slot = 0;
-    /// In an ordered keyspace, in place of the slot.
-    std::optional<std::string> key{};
-  };
-
-  /// Exists in the worker's `call_slots` while it has calls.
-  struct lane {
-    std::shared_ptr<call_pipeline> owner;
-    ticket slot;
-    uint64_t id = 0;
-    keyspace_scope scope;
-    /// Of the newest call.
-    key_group keys;
-    std::vector<call> calls;
-    /// How many of the calls the request in flight has.
-    size_t sent = 0;
-  };
-
   explicit call_pipeline(keyspace_host& host) : host_(host) {}
 
-  /// `ks` is the scope's keyspace.
-  void add(const keyspace_scope& scope, const core::keyspace* ks,
-           const key_group& keys, call&& x);
+  /// `ks` is the call's keyspace. In a leaderless one, the key follows the
+  /// procedure's name.
+  void add(pending_call& x, const core::keyspace* ks);
   /// Sends what has been added.
-  void flush();
+  void flush() {
+    while (!unsent_.empty())
+      send_next(unsent_.pop_front(), true);
+  }
+
+  /// Passes the response to the calls of a request, which are those of `first`
+  /// and of the lanes linked to it. Then sends their next calls.
+  static void complete(keyspace_host& host, call_lane& first,
+                       client_answer& response);
 
 private:
-  struct held_call {
-    keyspace_scope scope;
-    key_group keys;
-    call body;
-  };
-
-  void add_to_lane(const keyspace_scope& scope, const core::keyspace* ks,
-                   const key_group& keys, call&& x);
+  void add_to_lane(pending_call& x, const core::keyspace* ks);
+  void send_next(call_lane& from, bool may_share);
+  void send_to_key(call_lane& from);
+  /// The lane's request has ended.
+  void resume(call_lane& from, bool may_share);
   /// Removes the lane, and holds its remaining calls for their new lanes.
-  void close(lane& from);
-  void send_next(lane& from);
-  client_op request_for_leader(lane& from);
-  client_op request_for_key(lane& from);
-  void on_response(lane& from, client_answer& response);
-  void complete(lane& from, client_answer& response);
+  void close(call_lane& from);
 
   keyspace_host& host_;
-  core::flat_table<lane*, 1 << 10> lanes_;
-  std::vector<lane*> unsent_;
+  core::flat_table<call_lane*, 1 << 10> lanes_;
+  core::linked_queue<call_lane> unsent_;
   /// The `core::layout_version` by which the lanes were chosen.
   uint64_t layout_ = 0;
   /// After a split or merge, calls wait here until the old lanes are closed, so
   /// that they do not overtake earlier calls for the same key.
-  std::list<held_call> held_;
+  core::linked_queue<pending_call> held_;
 };
 
 } // namespace covey

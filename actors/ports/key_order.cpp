@@ -2,6 +2,8 @@
 
 #include "covey/core/base/hash.hpp"
 
+#include <utility>
+
 namespace covey {
 
 namespace {
@@ -32,7 +34,7 @@ bool key_order::may_start(const claim& x) const {
     return false;
   auto result = true;
   for_each_hash(x, [&](uint64_t hash) {
-    const auto* held = holds_.find(hash);
+    const auto* held = only_key_ == hash ? &only_hold_ : holds_.find(hash);
     if (held != nullptr && (x.writes || held->writers > 0))
       result = result && held->is_batched && x.how == rule::batched;
   });
@@ -45,6 +47,13 @@ void key_order::begin(const claim& x) {
   COVEY_CHECK(!has_lone_command_);
   ++running_;
   has_lone_command_ = x.how == rule::alone;
+  if (running_ == 1 && x.others.empty()) {
+    only_key_ = x.first;
+    only_hold_ = {1, x.writes ? 1U : 0U, x.how == rule::batched};
+    return;
+  }
+  if (only_key_)
+    holds_[*std::exchange(only_key_, std::nullopt)] = only_hold_;
   for_each_hash(x, [&](uint64_t hash) {
     auto& held = holds_[hash];
     ++held.commands;
@@ -59,6 +68,8 @@ void key_order::end(const claim& x) {
   COVEY_CHECK(running_ > 0);
   --running_;
   has_lone_command_ = false;
+  if (only_key_)
+    return only_key_.reset();
   for_each_hash(x, [&](uint64_t hash) {
     auto& held = holds_.at(hash);
     held.writers -= x.writes ? 1 : 0;

@@ -50,7 +50,10 @@ private:
     bool is_batched = false;
   };
 
-  core::flat_table<hold, 1 << 10> holds_;
+  core::flat_table<hold, 2 << 10> holds_;
+  /// In place of `holds_` while a command with one key has run by itself.
+  std::optional<uint64_t> only_key_;
+  hold only_hold_;
   uint32_t running_ = 0;
   bool has_lone_command_ = false;
 };

@@ -13,58 +13,77 @@ namespace {
 
 using core::reply;
 
-void finish_plain_call(keyspace_host& host, const ticket& id,
-                       client_answer& a) {
-  auto& slots = host.calls();
-  auto& x = *slots.plain_calls.find(id);
-  if (a.code != errc::none) {
-    x.done(host.error_reply(a.failure()));
-  } else if (x.reader == nullptr) {
-    x.done(std::move(x.on_success));
-  } else {
-    auto state = state_of(a);
-    state.is_disposable = x.takes_value;
-    x.done(x.reader->on_value(
-      {x.arguments, state,
-       x.takes_value ? core::command_context{} : host.local_context()}));
-    slots.recycle_arguments(x.arguments);
-  }
-  slots.plain_calls.remove(id);
+/// Whether `value` is a string whose packed form is the same.
+bool is_bare_string(std::string_view value) {
+  // Every header of a packed value begins with a zero byte.
+  return value.empty() || value.front() != '\0'
+         || (core::kind_of(value) == core::value_kind::string
+             && !core::is_escaped_string(value));
 }
 
-/// Runs the procedure in the port: after a plain read, or before a plain write.
-void call_in_port(keyspace_host& host, const keyspace_scope& scope,
-                  procedure_call& x, reply_to& done) {
-  auto& slots = host.calls();
-  ticket id;
-  auto* slot = slots.plain_calls.add(id);
-  if (slot == nullptr)
-    return done(host.memory_error());
-  slot->done.swap(done);
-  auto finish = [&host, packed = id.pack()](client_answer& a) {
-    finish_plain_call(host, ticket::unpack(packed), a);
+reply_to finisher_of(pending_call& x) {
+  return [&x](reply result) {
+    x.finish(std::move(result));
   };
-  if (x.access <= call_access::reads) {
-    slot->reader = &x.procedure;
-    slot->arguments = std::move(x.arguments);
-    slot->takes_value = x.access == call_access::gets;
-    return host.ask(scope.operation(x.keys.first(), client_get{}), finish);
-  }
+}
+
+/// For a call whose request has its own copy. `x.key` is not valid afterwards.
+void drop_large_arguments(pending_call& x) {
+  for (auto& argument : x.arguments)
+    if (argument.size() > core::shared_bytes::max_copied_bytes)
+      std::string{}.swap(argument);
+}
+
+void finish_read(keyspace_host& host, pending_call& x, client_answer& a) {
+  if (a.code != errc::none)
+    return x.finish(host.error_reply(a.failure()));
+  auto is_get = x.access == call_access::gets;
+  if (is_get && (a.is_plain || !a.values.empty()))
+    if (auto value = a.is_plain ? a.reply.view() : a.values.front();
+        is_bare_string(value))
+      return x.finish_with_text(reply::kind::bulk, value);
+  auto state = state_of(a);
+  state.is_disposable = is_get;
+  x.finish(x.procedure->on_value(
+    {x.arguments, state,
+     is_get ? core::command_context{} : host.local_context()}));
+}
+
+/// Runs the procedure in the port, after a plain read.
+void read_in_port(keyspace_host& host, pending_call& x) {
+  host.ask(x.scope.operation(x.key, client_get{{}, true}),
+           [&host, &x](client_answer& a) {
+             finish_read(host, x, a);
+           });
+}
+
+/// Replies OK after a plain write.
+answer_to finish_with_ok(const keyspace_host& host, pending_call& x) {
+  return [&host, &x](const client_answer& a) {
+    if (a.code == errc::none)
+      x.finish_with_text(reply::kind::status, "OK");
+    else
+      x.finish(host.error_reply(a.failure()));
+  };
+}
+
+/// Runs the procedure in the port, before a plain write.
+void overwrite_in_port(keyspace_host& host, pending_call& x) {
   core::value_state state;
-  auto is_set = x.access == call_access::sets;
-  slot->on_success
-    = is_set ? reply::ok()
-             : x.procedure.on_value({x.arguments, state, host.local_context()});
-  if (!is_set && !state.changed) {
-    client_answer nothing_to_write;
-    return finish(nothing_to_write);
-  }
+  auto result
+    = x.procedure->on_value({x.arguments, state, host.local_context()});
+  if (!state.changed)
+    return x.finish(std::move(result));
   std::optional<core::shared_bytes> value;
-  if (is_set || state.value)
-    value = core::shared_bytes::take(is_set ? x.arguments[2] : *state.value);
-  slots.recycle_arguments(x.arguments);
-  host.ask(scope.put(x.keys.first(), std::move(value), state.expires_at_ms),
-           finish);
+  if (state.value)
+    value = core::shared_bytes::take(*state.value);
+  auto op = x.scope.put(x.key, std::move(value), state.expires_at_ms);
+  drop_large_arguments(x);
+  host.ask(std::move(op), [&host, &x, result = std::move(result)](
+                            const client_answer& a) mutable {
+    x.finish(a.code == errc::none ? std::move(result)
+                                  : host.error_reply(a.failure()));
+  });
 }
 
 /// Sends a request whose result is an encoded reply.
@@ -143,21 +162,19 @@ client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
 }
 
 /// Sends a call with `on_item` to the owner of its key.
-void call_on_item(keyspace_host& host, const keyspace_scope& scope,
-                  procedure_call& x, reply_to& done) {
-  const auto* ks = host.view().find_keyspace(scope.keyspace);
+void call_on_item(keyspace_host& host, const core::keyspace* ks,
+                  pending_call& x) {
   if (ks == nullptr || !ks->is_cache())
-    return done(
+    return x.finish(
       host.error_reply({errc::unknown_keyspace, false, needs_item_keyspace}));
   auto call = core::encode(x.arguments);
   core::cache_request request{core::cache_request::kind::item_call, call};
-  request.is_read = x.access <= call_access::reads;
-  auto key = x.keys.first();
-  ask_for_reply(
-    host,
-    scope.at_leader(key, {encode(request), core::slot_of(key, ks->hash_tags)},
-                    !request.is_read),
-    std::move(done));
+  request.is_read = !x.writes();
+  ask_for_reply(host,
+                x.scope.at_leader(
+                  x.key, {encode(request), core::slot_of(x.key, ks->hash_tags)},
+                  x.writes()),
+                finisher_of(x));
 }
 
 struct whole_keyspace_call {
@@ -217,11 +234,6 @@ void call_missing_ranges(keyspace_host& host,
 
 } // namespace
 
-struct keyspace_client::connection {
-  key_order order;
-  std::shared_ptr<call_pipeline> pipeline;
-};
-
 keyspace_client keyspace_client::for_connection(keyspace_host& host) {
   keyspace_client result{host, {}};
   result.connection_ = std::make_shared<connection>(
@@ -253,16 +265,6 @@ keyspace_client::claim(bool writes, std::optional<call_access> as_call) const {
     return {as_call ? rule::by_leader : rule::alone, writes};
   return {as_call == call_access::updates ? rule::batched : rule::by_key,
           writes};
-}
-
-key_order& keyspace_client::order() const {
-  COVEY_CHECK(connection_ != nullptr);
-  return connection_->order;
-}
-
-void keyspace_client::flush() const {
-  if (connection_)
-    connection_->pipeline->flush();
 }
 
 void keyspace_client::read(std::string_view key, answer_to done,
@@ -338,36 +340,64 @@ void keyspace_client::remove_unchanged(const std::string& key,
 
 void keyspace_client::call(procedure_call&& x, reply_to done) const {
   COVEY_CHECK(!x.keys.is_scattered());
-  auto writes = x.access > call_access::reads;
-  auto add_to = [&](call_pipeline& pipeline, const core::keyspace* ks) {
-    pipeline.add(
-      scope_, ks, x.keys,
-      {std::move(x.arguments), std::move(done), writes, x.may_be_stale});
-  };
-  if (x.keys.has_leader()) {
-    const auto& ks = *keyspace();
+  auto& slots = host_->calls();
+  auto& own = slots.owned_calls.take(slots);
+  own.done.swap(done);
+  own.own_key.assign(x.keys.first());
+  own.procedure = &x.procedure;
+  own.arguments.swap(x.arguments);
+  own.key = own.own_key;
+  own.access = x.access;
+  own.may_be_stale = x.may_be_stale;
+  own.has_leader = x.keys.has_leader();
+  own.slot = x.keys.slot();
+  start(own, keyspace());
+}
+
+void keyspace_client::call(pending_call& x) const {
+  const auto* ks = keyspace();
+  x.has_leader = ks != nullptr && ks->is_linearizable();
+  x.slot = x.has_leader ? key_group{*ks}.slot_of(x.key) : 0;
+  start(x, ks);
+}
+
+void keyspace_client::start(pending_call& x, const core::keyspace* ks) const {
+  x.scope = scope_;
+  if (x.has_leader) {
     // Refused here, so that it does not fail the reads that share its request.
-    if (ks.read_only && writes)
-      return done(host_->error_reply(
-        {errc::read_only, false, "keyspace " + ks.name + " is read-only"}));
+    if (ks->read_only && x.writes())
+      return x.finish(host_->error_reply(
+        {errc::read_only, false, "keyspace " + ks->name + " is read-only"}));
     if (connection_)
-      return add_to(*connection_->pipeline, &ks);
+      return connection_->pipeline->add(x, ks);
     auto own = std::make_shared<call_pipeline>(*host_);
-    add_to(*own, &ks);
+    own->add(x, ks);
     return own->flush();
   }
-  if (x.procedure.on_item != nullptr)
-    return call_on_item(*host_, scope_, x, done);
-  if (x.procedure.pack != nullptr)
-    x.procedure.pack(x.arguments);
-  if (x.access <= call_access::overwrites)
-    call_in_port(*host_, scope_, x, done);
-  else if (x.access == call_access::updates && connection_)
-    add_to(*connection_->pipeline, keyspace());
-  else
-    ask_for_reply(*host_,
-                  scope_.mutate(x.keys.first(), core::encode(x.arguments)),
-                  std::move(done));
+  if (x.procedure->on_item != nullptr)
+    return call_on_item(*host_, ks, x);
+  if (!x.writes())
+    return read_in_port(*host_, x);
+  if (x.access == call_access::sets
+      && x.arguments[2].size() <= core::shared_bytes::max_copied_bytes
+      && is_bare_string(x.arguments[2]))
+    return host_->ask(
+      scope_.put(x.key, core::shared_bytes::copy_of(x.arguments[2])),
+      finish_with_ok(*host_, x));
+  x.before_change();
+  if (x.procedure->pack != nullptr)
+    x.procedure->pack(x.arguments);
+  if (x.access == call_access::sets)
+    return host_->ask(
+      scope_.put(x.key, core::shared_bytes::take(x.arguments[2])),
+      finish_with_ok(*host_, x));
+  if (x.access == call_access::overwrites)
+    return overwrite_in_port(*host_, x);
+  if (x.access == call_access::updates && connection_)
+    return connection_->pipeline->add(x, ks);
+  auto op = scope_.mutate(x.key, core::encode(x.arguments));
+  drop_large_arguments(x);
+  ask_for_reply(*host_, std::move(op), finisher_of(x));
 }
 
 void keyspace_client::call_atomically(atomic_calls x, reply_to done) const {

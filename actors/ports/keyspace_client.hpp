@@ -4,7 +4,9 @@
 #pragma once
 
 #include "covey/actors/node/keyspace_scope.hpp"
+#include "covey/actors/ports/call_pipeline.hpp"
 #include "covey/actors/ports/key_order.hpp"
+#include "covey/actors/ports/pending_call.hpp"
 #include "covey/actors/ports/request_batch.hpp"
 
 #include <map>
@@ -13,21 +15,6 @@
 #include <vector>
 
 namespace covey {
-
-/// What a call does with its key. A leaderless keyspace needs a
-/// read-modify-write only for the last two.
-enum class call_access : uint8_t {
-  /// Reads the value once, and may take it for the reply.
-  gets,
-  reads,
-  /// Stores the argument after the key as a string, and replies OK.
-  sets,
-  /// Neither the new value nor the reply depends on the old value.
-  overwrites,
-  /// May share a request with other updates of the key, its first argument.
-  updates,
-  updates_alone,
-};
 
 struct procedure_call {
   const core::procedure& procedure;
@@ -117,8 +104,14 @@ public:
   /// a claim, and passes that to `order`. `as_call` is set if the command is a
   /// single `call`.
   key_order::claim claim(bool writes, std::optional<call_access> as_call) const;
-  key_order& order() const;
-  void flush() const;
+  key_order& order() const {
+    COVEY_CHECK(connection_ != nullptr);
+    return connection_->order;
+  }
+  void flush() const {
+    if (connection_)
+      connection_->pipeline->flush();
+  }
 
   void read(std::string_view key, answer_to done,
             read_form form = read_form::latest) const;
@@ -138,6 +131,8 @@ public:
                         reply_to done) const;
 
   void call(procedure_call&& x, reply_to done) const;
+  /// The same without a copy or an allocation.
+  void call(pending_call& x) const;
   /// A shortcut for a call with `on_item`, which `order` must allow. False if
   /// the item is not at hand, and `call` is needed.
   bool visit_local_item(std::string_view key, bool writes,
@@ -175,8 +170,13 @@ public:
   void for_each_key(key_batch batch) const;
 
 private:
-  struct connection;
+  struct connection {
+    key_order order;
+    std::shared_ptr<call_pipeline> pipeline;
+  };
 
+  /// `ks` is the keyspace. `x.has_leader` and `x.slot` are set.
+  void start(pending_call& x, const core::keyspace* ks) const;
   void send_to_partitions(const core::shared_bytes& operation, bool writes,
                           reply_to done) const;
 

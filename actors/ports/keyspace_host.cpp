@@ -6,7 +6,7 @@
 
 namespace covey {
 
-keyspace_host::keyspace_host() : calls_(std::make_unique<call_slots>()) {}
+keyspace_host::keyspace_host() : calls_(std::make_unique<call_slots>(*this)) {}
 
 keyspace_host::~keyspace_host() = default;
 
@@ -17,6 +17,10 @@ core::reply keyspace_host::translate_error(core::reply x) const {
 
 core::value_state state_of(client_answer& a) {
   core::value_state result;
+  if (a.is_plain) {
+    result.value = a.reply.str();
+    result.expires_at_ms = a.plain_expires_at_ms;
+  }
   if (!a.values.empty())
     result.value = std::move(a.values.front());
   if (!a.expires_at_ms.empty())

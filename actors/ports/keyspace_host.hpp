@@ -30,8 +30,8 @@ public:
   keyspace_host(const keyspace_host&) = delete;
   keyspace_host& operator=(const keyspace_host&) = delete;
 
-  /// Sends a request to the node's gateway. It waits while the node is
-  /// overloaded.
+  /// Sends a request to its executor. It waits while the node is overloaded.
+  /// `done` is called later, never from within this function.
   virtual void ask(client_op&& op, answer_to done) = 0;
   /// Counts writes to a leaderless keyspace that share the request of another,
   /// which its coordinator counts.

@@ -16,7 +16,9 @@ void port_session::feed(std::string_view bytes) {
   activity_.bytes_in += bytes.size();
   input_.borrow(bytes);
   on_transfer(bytes.size(), 0);
+  is_feeding_ = true;
   pump();
+  is_feeding_ = false;
   input_.keep_borrowed();
 }
 
@@ -91,19 +93,20 @@ void port_session::pump() {
 void port_session::start_commands() {
   auto has_time = true;
   while (has_time && !flags_->closing && start_next(input_, replies_))
-    has_time = slicer_.has_time();
+    has_time = slicer_.has_time_after(std::exchange(is_short_step, false));
   flush_commands();
   pumping_ = false;
-  if (has_time)
-    update_charge();
-  else
+  if (!has_time)
     pump();
-  on_output_();
+  else if (!is_feeding_)
+    update_charge();
+  if (!is_feeding_ || flags_->closing || replies_.output.size() > 0)
+    on_output_();
 }
 
 void port_session::update_charge() {
-  charge_.resize(input_.size() + replies_.bytes() + output().size()
-                 + protocol_bytes());
+  charge_.resize(input_.size() + replies_.bytes() + replies_.output.size()
+                 - replies_.output.backlog() + protocol_bytes());
   activity_.in_flight.store(static_cast<uint32_t>(replies_.size()),
                             std::memory_order_relaxed);
 }

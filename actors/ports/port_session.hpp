@@ -44,6 +44,7 @@ public:
   port_session(const port_session&) = delete;
   port_session& operator=(const port_session&) = delete;
 
+  /// The caller must then check `is_full`, even without `on_output`.
   void feed(std::string_view bytes);
   /// What is ready to be sent; valid until the next call.
   std::string_view output() const {
@@ -107,7 +108,7 @@ protected:
   };
 
   /// Consumes `input` until a command is whole, and starts that command. False
-  /// if none can start now.
+  /// if none can start now. It may set `is_short_step`.
   virtual bool start_next(core::byte_queue& input, reply_queue& replies) = 0;
   /// Follows each run of `start_next` calls.
   virtual void flush_commands() {}
@@ -130,6 +131,9 @@ protected:
   }
   void deliver_shared(core::shared_message_ptr message);
 
+  /// The command that `start_next` has started took about a microsecond.
+  bool is_short_step = false;
+
 private:
   /// Starts as many commands as possible, now or in a later time slice.
   void pump();
@@ -146,6 +150,7 @@ private:
   reply_queue replies_;
   /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
+  bool is_feeding_ = false;
   std::optional<std::string_view> kill_reason_;
 };
 

@@ -12,30 +12,35 @@ constexpr size_t max_slot_bytes = 16 << 20;
 } // namespace
 
 uint64_t reply_queue::open(size_t argument_bytes) {
-  slots_.emplace_back().argument_bytes = argument_bytes;
+  slots_.emplace_back().bytes = argument_bytes;
   bytes_ += argument_bytes;
   return first_ + slots_.size() - 1;
 }
 
-void reply_queue::close(slot& done, size_t reply_bytes) {
-  COVEY_CHECK(!done.is_complete);
-  done.is_complete = true;
-  bytes_ = bytes_ - done.argument_bytes + done.reply.size();
-  usual_reply_bytes_ = std::max(reply_bytes, usual_reply_bytes_ / 4 * 3);
-  for (; !slots_.empty() && slots_.front().is_complete; ++first_) {
+void reply_queue::keep(slot& done, std::unique_ptr<std::string> reply) {
+  COVEY_CHECK(!done.reply);
+  note_size(reply->size());
+  bytes_ += reply->size() - std::exchange(done.bytes, reply->size());
+  done.reply = std::move(reply);
+}
+
+void reply_queue::advance() {
+  do {
     auto next = slots_.pop_front();
-    if (!next.reply.empty())
-      output.append(next.reply);
-    bytes_ -= next.reply.size();
-  }
+    if (next.reply && !next.reply->empty())
+      output.append(*next.reply);
+    bytes_ -= next.bytes;
+    ++first_;
+  } while (!slots_.empty() && slots_.front().reply);
 }
 
 bool reply_queue::has_room(uint64_t limit) const {
   if (output.size() >= limit || bytes_ >= max_slot_bytes)
     return false;
-  auto count
-    = (limit - output.size()) / std::max<size_t>(usual_reply_bytes_, 1);
-  return slots_.size() < std::clamp<size_t>(count, 1, max_open_commands);
+  return slots_.empty()
+         || (slots_.size() < max_open_commands
+             && (slots_.size() + 1) * std::max<size_t>(usual_reply_bytes_, 1)
+                  <= limit - output.size());
 }
 
 } // namespace covey

@@ -5,7 +5,9 @@
 #include "covey/core/base/ring_queue.hpp"
 #include "covey/core/flow/output_queue.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -24,15 +26,17 @@ public:
   /// Returns whether the output has grown.
   template <class Write>
   bool complete(uint64_t number, Write write) {
-    auto& done = slots_[number - first_];
-    auto is_next = number == first_;
+    if (number != first_) {
+      auto reply = std::make_unique<std::string>();
+      write(*reply);
+      keep(slots_[number - first_], std::move(reply));
+      return false;
+    }
     auto size_before = output.size();
-    if (is_next)
-      output.append_with(write);
-    else
-      write(done.reply);
-    close(done, output.size() - size_before + done.reply.size());
-    return is_next;
+    output.append_with(write);
+    note_size(output.size() - size_before);
+    advance();
+    return true;
   }
   /// Whether another command may start if the unsent replies, and the expected
   /// ones, are to stay within `limit`. Few may run until replies have come.
@@ -58,12 +62,18 @@ public:
 
 private:
   struct slot {
-    std::string reply;
-    size_t argument_bytes = 0;
-    bool is_complete = false;
+    /// Set if the command has ended before an earlier one.
+    std::unique_ptr<std::string> reply;
+    /// What the slot adds to `bytes_`.
+    size_t bytes = 0;
   };
 
-  void close(slot& done, size_t reply_bytes);
+  void note_size(size_t reply_bytes) {
+    usual_reply_bytes_ = std::max(reply_bytes, usual_reply_bytes_ / 4 * 3);
+  }
+  void keep(slot& done, std::unique_ptr<std::string> reply);
+  /// Removes the first slot, and appends the replies that have waited for it.
+  void advance();
 
   core::ring_queue<slot, 2 << 10> slots_;
   uint64_t first_ = 0;

@@ -1,111 +1,116 @@
 #include "covey/actors/ports/request_board.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/base/spare_batches.hpp"
+
+#include <vector>
 
 namespace covey {
 
 namespace {
 
-constexpr uint64_t max_admission_wait_ms = 10'000;
-
-client_answer overload_error(uint64_t id) {
-  auto result = error_response(
-    errc::overloaded, "the node is overloaded and did not execute the request: "
-                      "reduce the load or add nodes");
-  result.id = id;
-  return result;
-}
+constexpr uint64_t max_admission_wait_us = 10'000'000;
+constexpr uint64_t max_small_answer_bytes = 4 << 10;
 
 } // namespace
 
-void request_board::add(client_op&& op, answer_to done, uint64_t now_ms) {
-  ticket id;
-  auto* x = rows_.add(id);
-  if (x == nullptr) {
-    auto error = overload_error(0);
-    error.verb = op.verb();
-    return done(error);
-  }
-  op.id = id.pack();
+request_board::~request_board() {
+  rows_.each([this](const row& x) {
+    if (!x.is_in_flight)
+      return;
+    auto lost = error_response(errc::connection_lost);
+    gate_->finish(x.held, lost, 0);
+  });
+}
+
+void request_board::add(client_op&& op, answer_to&& done, uint64_t now_us) {
+  auto& x = rows_.take();
+  op.id = x.id;
+  auto verb = op.verb();
   // A hot key does not slow down a partition. Elsewhere, its reads do not wait
   // behind its writes.
-  auto lane
-    = op.is<partition_operation>()
-        ? op.id
-        : core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb());
-  if (op.verb() == client_verb::get)
-    queue_.add(op.id, lane, std::nullopt);
+  auto lane = op.is<partition_operation>() ? op.id
+                                           : core::hash64(op.key) + op.keyspace
+                                               + static_cast<uint64_t>(verb);
+  if (verb == client_verb::get)
+    queue_.add(x, lane, std::nullopt);
   else
-    queue_.add(op.id, lane, op.payload().size() + op.page_bytes());
-  x->op = std::move(op);
-  x->done = std::move(done);
-  x->deadline_ms = now_ms + max_admission_wait_ms;
+    queue_.add(x, lane, op.payload().size() + op.page_bytes());
+  x.op.emplace(std::move(op));
+  x.done.swap(done);
+  x.deadline_us = now_us + max_admission_wait_us;
 }
 
-std::vector<client_op>
-request_board::take_ops(const core::request_queue::window& room,
-                        uint64_t now_ms) {
-  std::vector<client_op> result;
-  while (auto id = queue_.next(room, now_ms)) {
-    auto& x = *rows_.find(ticket::unpack(*id));
-    if (now_ms <= x.deadline_ms) {
-      x.sent_ms = now_ms;
-      add_to_batch(result, x.op);
+void request_board::submit(const core::request_queue::window& room,
+                           uint64_t now_us) {
+  auto now_ms = now_us / 1000;
+  std::string text;
+  while (auto* next = queue_.next(room, now_ms)) {
+    auto& x = static_cast<row&>(*next);
+    auto code = errc::overloaded;
+    if (now_us <= x.deadline_us)
+      code = gate_->submit(*x.op, x.held, text);
+    else
+      text = "the node is overloaded and did not execute the request: reduce "
+             "the load or add nodes";
+    x.is_in_flight = code == errc::none;
+    if (x.is_in_flight)
       continue;
-    }
-    auto error = overload_error(*id);
-    complete(error);
+    auto refusal = error_response(code, std::exchange(text, {}));
+    conclude(x, refusal, now_us);
   }
-  return result;
 }
 
-void request_board::answer(client_answer&& a, uint64_t now_ms) {
-  auto* x = rows_.find(ticket::unpack(a.id));
-  if (x == nullptr)
-    return;
-  if (a.code == errc::overloaded && !a.maybe_written
-      && queue_.retry(a.id, now_ms, x->deadline_ms)) {
-    x->sent_ms.reset();
-    return;
-  }
-  if (x->op.verb() == client_verb::get) {
-    // Nothing can be there.
-    if (a.code == errc::empty_key)
-      a.code = errc::none;
-    uint64_t bytes = a.reply.size();
-    for (const auto& value : a.values)
-      bytes += value.size();
+bool request_board::answer(client_answer& a, uint64_t now_us) {
+  auto* x = rows_.find(a.id);
+  if (x == nullptr || !std::exchange(x->is_in_flight, false))
+    return true;
+  gate_->finish(x->held, a, now_us);
+  uint64_t bytes = a.reply.size();
+  for (const auto& value : a.values)
+    bytes += value.size();
+  if (x->held.verb == client_verb::get && a.code != errc::overloaded)
     queue_.observe_read(bytes);
-  }
-  complete(a);
+  const auto* get = x->op->find<client_get>();
+  auto is_small
+    = bytes <= max_small_answer_bytes
+      && (get != nullptr ? get->accepts_plain : x->op->is<client_put>());
+  conclude(*x, a, now_us);
   // The rest of the batch may have to wait for another time slice.
-  recycle(a.values);
-  a.reply = {};
-  a.entries.clear();
-  a.charge = {};
+  if (!is_small) {
+    a.values.clear();
+    a.reply = {};
+    a.entries.clear();
+    a.charge = {};
+  }
+  return is_small;
 }
 
-void request_board::complete(client_answer& a) {
-  auto id = ticket::unpack(a.id);
-  auto& x = *rows_.find(id);
-  a.verb = x.op.verb();
-  auto done = std::move(x.done);
-  rows_.remove(id);
-  queue_.remove(a.id);
+void request_board::conclude(row& x, client_answer& a, uint64_t now_us) {
+  if (a.code == errc::overloaded && !a.maybe_written
+      && queue_.retry(x, x.id, now_us / 1000, x.deadline_us / 1000))
+    return;
+  a.verb = x.op->verb();
+  // Nothing can be there.
+  if (a.code == errc::empty_key && a.verb == client_verb::get)
+    a.code = errc::none;
+  answer_to done;
+  done.swap(x.done);
+  x.op.reset();
+  queue_.remove(x);
+  rows_.release(x);
   done(a);
 }
 
-void request_board::expire(uint64_t sent_before_ms) {
+void request_board::expire(uint64_t max_us, uint64_t now_us) {
   std::vector<uint64_t> lost;
-  rows_.each([&](const ticket& id, const row& x) {
-    if (x.sent_ms && *x.sent_ms < sent_before_ms)
-      lost.push_back(id.pack());
+  rows_.each([&](const row& x) {
+    if (x.is_in_flight && x.held.admitted_us + max_us < now_us)
+      lost.push_back(x.id);
   });
   for (auto id : lost) {
     auto a = error_response(errc::timed_out, {}, true);
     a.id = id;
-    complete(a);
+    answer(a, now_us);
   }
 }
 

@@ -1,16 +1,15 @@
-// Requests of a protocol front end to the gateway, and the commands waiting for
-// them.
+// The requests of one worker of a port, and the commands waiting for them.
 
 #pragma once
 
+#include "covey/core/base/slot_pool.hpp"
 #include "covey/core/flow/request_queue.hpp"
-#include "covey/messages/client_operations.hpp"
-#include "covey/messages/request_table.hpp"
+#include "covey/messages/request_gate.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
-#include <vector>
 
 namespace covey {
 
@@ -20,32 +19,45 @@ using answer_to = std::function<void(client_answer&)>;
 /// and those it refuses without executing them are retried.
 class request_board {
 public:
-  void add(client_op&& op, answer_to done, uint64_t now_ms);
-  /// The requests to send now. Fails those that have waited too long.
-  std::vector<client_op> take_ops(const core::request_queue::window& room,
-                                  uint64_t now_ms);
-  void answer(client_answer&& a, uint64_t now_ms);
-  /// Reports the outcome of requests sent before that time as unknown.
-  void expire(uint64_t sent_before_ms);
-  /// If so, `take_ops` must be called again soon, even without a response.
+  explicit request_board(std::shared_ptr<request_gate> gate)
+    : gate_(std::move(gate)) {}
+  /// Releases the reservations of the requests in flight.
+  ~request_board();
+  request_board(const request_board&) = delete;
+  request_board& operator=(const request_board&) = delete;
+
+  request_gate& gate() {
+    return *gate_;
+  }
+  void add(client_op&& op, answer_to&& done, uint64_t now_us);
+  /// Passes the requests that fit to the gate. Fails those that are invalid or
+  /// have waited too long.
+  void submit(const core::request_queue::window& room, uint64_t now_us);
+  /// Returns true if that was little work: a small plain read, or a put.
+  bool answer(client_answer& a, uint64_t now_us);
+  /// Reports the outcome of requests in flight for over `max_us` as unknown.
+  void expire(uint64_t max_us, uint64_t now_us);
+  /// If so, `submit` must be called again soon, even without a response.
   bool has_retries() const {
     return queue_.has_retries();
   }
 
 private:
-  struct row {
-    client_op op;
+  /// Its `id` is that of the request.
+  struct row : core::pool_slot, core::request_queue::request {
+    std::optional<client_op> op;
     answer_to done;
     /// Nothing is sent after this.
-    uint64_t deadline_ms = 0;
-    /// Set while it is in flight.
-    std::optional<uint64_t> sent_ms;
+    uint64_t deadline_us = 0;
+    bool is_in_flight = false;
+    request_reservation held;
   };
 
-  void complete(client_answer& a);
+  /// Completes the request, unless it can be retried.
+  void conclude(row& x, client_answer& a, uint64_t now_us);
 
-  /// The ID of a request is its packed ticket.
-  request_table<row> rows_;
+  std::shared_ptr<request_gate> gate_;
+  core::slot_pool<row> rows_;
   core::request_queue queue_;
 };
 

@@ -138,7 +138,7 @@ void change_feed::notify(uint32_t keyspace,
                          const std::vector<core::key_change>& changes) {
   std::vector<core::published_message> messages;
   for (size_t i = 0; i < host_.databases().size(); ++i)
-    if (core::keyspace_id(host_.databases()[i]) == keyspace)
+    if (host_.keyspace_id_of(i) == keyspace)
       for (const auto& x : changes)
         exchange.flags().add_messages(x, i, messages);
   in_transit_ += messages.size();

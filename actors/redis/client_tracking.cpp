@@ -112,8 +112,7 @@ void client_tracking::note_keys(const redis_client& client,
   auto may_cache = options.opts_in ? state.has_exception : !state.has_exception;
   auto reads = may_cache && (!spec.writes || spec.has(flag::script))
                && !may_block(request) && !spec.has(flag::watches);
-  auto is_reported
-    = has_leaders(host_, core::keyspace_id(host_.databases()[database]));
+  auto is_reported = has_leaders(host_, host_.keyspace_id_of(database));
   std::set<uint64_t> affected;
   // The client must not read its old value after the reply to its write.
   if (spec.writes)

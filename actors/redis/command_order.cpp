@@ -37,14 +37,19 @@ bool command_order::may_start(const redis_request& request,
   auto as_call = access_of(host_, keyspace, spec, request.arguments);
   if (!as_call && spec.keys.first == 0)
     return true;
+  claim.is_single_key = as_call && is_single_key_call(request);
   // A transaction across partitions is in the lane of none of them.
-  if (spec.keys.last < 0
+  if (!claim.is_single_key && spec.keys.last < 0
       && spans_slots(spec, request.arguments, keyspace.group_keys()))
     as_call.reset();
+  claim.access = as_call;
   claim.keys = keyspace.claim(spec.writes, as_call);
-  spec.for_each_key(request.arguments, [&claim](std::string_view key) {
-    claim.keys.add(key);
-  });
+  if (claim.is_single_key)
+    claim.keys.add(request.arguments[static_cast<size_t>(spec.keys.first)]);
+  else
+    spec.for_each_key(request.arguments, [&claim](std::string_view key) {
+      claim.keys.add(key);
+    });
   return keyspace.order().may_start(claim.keys);
 }
 

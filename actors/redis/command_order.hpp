@@ -13,6 +13,10 @@ namespace covey::redis {
 struct command_claim {
   key_order::claim keys;
   bool is_script = false;
+  /// Set if the command is one procedure call, unless it runs alone.
+  std::optional<call_access> access;
+  /// It has an `access`, and `is_single_key_call` holds.
+  bool is_single_key = false;
 };
 
 /// Adds the rules for transactions, scripts and messages to the order of the

@@ -26,21 +26,12 @@ void end_command(redis_host& host, const counted_command& x,
 
 } // namespace
 
-std::optional<client_verb> verb_of(const core::command_spec& spec) {
-  if (spec.writes)
-    return client_verb::put;
-  if (spec.has(flag::scan))
-    return client_verb::scan;
-  return spec.keys.first != 0 ? std::optional{client_verb::get} : std::nullopt;
-}
-
 void count_outcome(redis_host& host, const started_command& x,
-                   const core::reply& result) {
+                   const core::reply& result, uint64_t now_us) {
   if (x.is_queued && !result.is_error())
     return;
   // The time of a blocking command is mostly spent waiting for other clients.
-  auto duration_us
-    = x.spec->has(flag::blocking) ? 0 : host.now_us() - x.started_us;
+  auto duration_us = x.spec->has(flag::blocking) ? 0 : now_us - x.started_us;
   end_command(host, x, result, duration_us);
   // Nil means that a watched key has changed, and nothing has run.
   if (!x.transaction || result.what == core::reply::kind::nil)
@@ -54,7 +45,7 @@ void count_outcome(redis_host& host, const started_command& x,
       statistics.count_error(own.text);
     if (command.spec->has(flag::hidden))
       continue;
-    auto& counters = statistics.of(command.spec->name);
+    auto& counters = host.monitor().counters_of(*command.spec);
     ++counters.calls;
     counters.failed += own.is_error() ? 1 : 0;
   }

@@ -24,16 +24,24 @@ struct started_command : counted_command {
   uint64_t started_us = 0;
   /// It is being added to a transaction. Unless that fails, it counts at EXEC.
   bool is_queued = false;
+  /// It was refused before it ran.
+  bool is_rejected = false;
   /// Of EXEC: the commands that it runs.
   std::shared_ptr<const std::vector<counted_command>> transaction{};
 };
 
 /// Nothing for a command that accesses no data, such as PING.
-std::optional<client_verb> verb_of(const core::command_spec& spec);
+inline std::optional<client_verb> verb_of(const core::command_spec& spec) {
+  if (spec.writes)
+    return client_verb::put;
+  if (spec.has(flag::scan))
+    return client_verb::scan;
+  return spec.keys.first != 0 ? std::optional{client_verb::get} : std::nullopt;
+}
 
 /// Ends the request of a command, and those of its transaction. The latter are
 /// added to the statistics of INFO, too.
 void count_outcome(redis_host& host, const started_command& x,
-                   const core::reply& result);
+                   const core::reply& result, uint64_t now_us);
 
 } // namespace covey::redis

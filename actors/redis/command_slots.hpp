@@ -5,37 +5,47 @@
 #include "covey/actors/redis/command_order.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
-#include "covey/messages/request_table.hpp"
+#include "covey/core/base/slot_pool.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 namespace covey::redis {
 
-/// A continuation holds only the ticket of a slot, so it needs no allocation.
-/// The memory of a slot is reused by the next command of any connection.
+/// From the start of a command until its reply. A command with one key is also
+/// its own procedure call.
+struct running_command final : pending_call, core::pool_slot {
+  explicit running_command(redis_host& worker) : host(worker) {}
+
+  void finish(core::reply&& x) override;
+  void finish_with_text(core::reply::kind what, std::string_view text) override;
+  void before_change() override;
+  /// Counts the command, even if its session has ended, releases the slot, and
+  /// sends the reply. `text`, if any, stands for that of `x`.
+  void end(const core::reply& x, std::optional<std::string_view> text = {});
+
+  redis_host& host;
+  std::weak_ptr<port_session> session;
+  /// The position of the reply in the session's output.
+  uint64_t number = 0;
+  started_command started;
+  command_claim claim;
+  /// The keyspace client refers to this object.
+  bool is_call = false;
+  /// For the slow log. Empty as long as `arguments` has the command line.
+  std::string summary;
+};
+
+/// A continuation holds only the ID or the address of a slot, so it needs no
+/// allocation. A slot's memory is reused by the next command of any connection.
 struct command_slots {
-  /// From the start of a command until its reply.
-  struct running_command {
-    std::weak_ptr<port_session> session;
-    /// The position of the reply in the session's output.
-    uint64_t number = 0;
-    started_command started;
-    command_trace trace;
-    command_claim claim;
-  };
-
   /// A command whose client has gone may never get a reply.
-  void remove_abandoned(uint64_t now_us) {
-    constexpr uint64_t max_request_us = 120'000'000;
-    commands.each([&](const ticket& id, const running_command& x) {
-      if (x.session.expired() && x.started.started_us + max_request_us < now_us)
-        commands.remove(id);
-    });
-  }
+  void remove_abandoned(uint64_t now_us);
+  void release(running_command& x);
 
-  request_table<running_command> commands;
+  core::slot_pool<running_command> commands;
 };
 
 } // namespace covey::redis

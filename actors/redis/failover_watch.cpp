@@ -37,7 +37,7 @@ bool is_cut_off(redis_host& host, size_t database) {
 
 bool must_leave(redis_host& host, size_t database) {
   return host.failover().closes_connections
-         && has_leaders(host, core::keyspace_id(host.databases()[database]))
+         && has_leaders(host, host.keyspace_id_of(database))
          && is_cut_off(host, database);
 }
 

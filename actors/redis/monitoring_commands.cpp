@@ -239,7 +239,7 @@ void set_notifications(redis_host& host, const std::string& text,
 void reset_statistics(redis_host& host, const reply_to& done) {
   host.workers().sum(
     [](redis_host& worker) {
-      worker.monitor().statistics = {};
+      worker.monitor().reset_statistics();
       return 0;
     },
     [done](int64_t) {

@@ -1,56 +1,65 @@
 #include "covey/actors/redis/port_monitor.hpp"
 
+#include "covey/actors/redis/command_slots.hpp"
 #include "covey/actors/redis/port_workers.hpp"
-#include "covey/actors/redis/redis_commands.hpp"
 
 namespace covey::redis {
 
-void port_monitor::begin(command_trace& trace, const redis_request& request,
-                         size_t database) {
-  const auto& [line, spec] = request;
+void summarize_command(const core::command_spec& spec,
+                       const std::vector<std::string>& line, std::string& out) {
   // These commands may carry a password.
-  if (spec->has(flag::no_auth | flag::has_password) && line.size() > 1)
-    core::slow_log::summarize({line.front(), "(redacted)"}, summary_buffer_);
+  if (spec.has(flag::no_auth | flag::has_password) && line.size() > 1)
+    core::slow_log::summarize({line.front(), "(redacted)"}, out);
   else
-    core::slow_log::summarize(line, summary_buffer_);
-  trace.spec = spec;
-  trace.started_us = host_.now_us();
-  trace.summary.assign(summary_buffer_);
-  trace.keyspace = spec->has(flag::db_option)
-                     ? core::all_keyspaces
-                     : std::string_view{host_.databases()[database]};
+    core::slow_log::summarize(line, out);
 }
 
-void port_monitor::end(const command_trace& trace, const redis_client& client,
-                       const core::reply& result) {
+core::port_statistics::command_counters&
+port_monitor::counters_of(const core::command_spec& spec) {
+  auto index = static_cast<size_t>(&spec - first_row_);
+  if (index >= counters_.size())
+    counters_.resize(index + 1);
+  auto*& result = counters_[index];
+  if (result == nullptr)
+    result = &statistics.of(spec.name);
+  return *result;
+}
+
+void port_monitor::end(const running_command& command,
+                       const redis_client& client, const core::reply& result,
+                       uint64_t now_us) {
+  const auto& x = command.started;
   if (result.is_error())
     statistics.count_error(result.text);
-  if (trace.spec == nullptr || trace.spec->has(core::command_flag::hidden))
+  if (x.spec->has(flag::hidden) || (x.is_queued && !result.is_error()))
     return;
-  if (trace.is_queued && !result.is_error())
-    return;
-  auto& counters = statistics.of(trace.spec->name);
-  if (trace.is_rejected) {
+  auto& counters = counters_of(*x.spec);
+  if (x.is_rejected) {
     ++counters.rejected;
     return;
   }
   ++counters.calls;
   counters.failed += result.is_error() ? 1 : 0;
   // The time of a blocking command is mostly spent waiting for other clients.
-  if (trace.spec->has(core::command_flag::blocking))
+  if (x.spec->has(flag::blocking))
     return;
-  auto duration_us = host_.now_us() - trace.started_us;
+  auto duration_us = now_us - x.started_us;
   counters.duration_us += duration_us;
   if (!slow_commands.is_slow(duration_us))
     return;
   auto& entry = entry_buffer_;
   entry.date_ms = host_.date_ms();
   entry.duration_us = duration_us;
-  entry.summary = trace.summary.view();
+  if (command.summary.empty())
+    summarize_command(*x.spec, command.arguments, entry.summary);
+  else
+    entry.summary = command.summary;
   entry.client_address = client.address;
   entry.client_name.assign(client.name, 0, core::slow_log::max_logged_bytes);
-  entry.keyspace = trace.keyspace;
-  entry.ended_us = trace.started_us + duration_us;
+  entry.keyspace = x.spec->has(flag::db_option)
+                     ? core::all_keyspaces
+                     : std::string_view{host_.databases()[x.database]};
+  entry.ended_us = now_us;
   slow_commands.add(entry);
 }
 

@@ -4,7 +4,7 @@
 
 #include "covey/actors/redis/command_feed.hpp"
 #include "covey/actors/redis/key_counts.hpp"
-#include "covey/core/base/inline_bytes.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/command_spec.hpp"
 #include "covey/core/redis/port_statistics.hpp"
 #include "covey/core/redis/slow_log.hpp"
@@ -14,33 +14,29 @@
 
 namespace covey::redis {
 
-struct redis_request;
+struct running_command;
 
 /// The version whose commands these are: clients refuse older ones.
 inline constexpr const char* redis_version = "7.0.15";
 
-/// A command between its start and its reply.
-struct command_trace {
-  /// Null for a request that could not be parsed.
-  const core::command_spec* spec = nullptr;
-  uint64_t started_us = 0;
-  core::inline_bytes<223> summary;
-  /// The keyspace that the arguments belong to.
-  std::string_view keyspace;
-  bool is_rejected = false;
-  /// It counts when its transaction runs.
-  bool is_queued = false;
-};
+/// As `core::slow_log::summarize`, without passwords.
+void summarize_command(const core::command_spec& spec,
+                       const std::vector<std::string>& line, std::string& out);
 
 class port_monitor {
 public:
   explicit port_monitor(redis_host& host)
     : commands(host), keys(host), host_(host) {}
 
-  void begin(command_trace& trace, const redis_request& request,
-             size_t database);
-  void end(const command_trace& trace, const redis_client& client,
-           const core::reply& result);
+  void end(const running_command& command, const redis_client& client,
+           const core::reply& result, uint64_t now_us);
+  /// `spec` is a row of `redis_commands`.
+  core::port_statistics::command_counters&
+  counters_of(const core::command_spec& spec);
+  void reset_statistics() {
+    counters_.clear();
+    statistics = {};
+  }
 
   /// On the first worker: moves the new slow commands of all workers to the
   /// node's log, and passes that to `done`. `change`, if any, is applied to
@@ -52,6 +48,7 @@ public:
                           std::function<void(slow_command_list)> done);
 
   command_feed commands;
+  /// Only `reset_statistics` may replace it.
   core::port_statistics statistics;
   /// Those that the first worker has not collected yet.
   core::slow_log slow_commands;
@@ -61,7 +58,9 @@ public:
 
 private:
   redis_host& host_;
-  std::string summary_buffer_;
+  /// By row; they point into `statistics`. Null until a command's first use.
+  std::vector<core::port_statistics::command_counters*> counters_;
+  const core::command_spec* first_row_ = redis_commands().rows().data();
   core::slow_log::entry entry_buffer_;
 };
 

@@ -74,9 +74,11 @@ void reject_unknown(redis_call& call) {
 }
 
 const core::command_spec& row_of(std::string_view name) {
+  static const auto& table = redis_commands();
+  if (const auto* spec = table.find(name))
+    return *spec;
   static const core::command_spec unknown{"", -1, flag::hidden, reject_unknown};
-  const auto* spec = redis_commands().find(name);
-  return spec != nullptr ? *spec : unknown;
+  return unknown;
 }
 
 /// The error for a write to several keys of which one is too large, or nil. It
@@ -97,8 +99,13 @@ reply check_key_sizes(const redis_call& call) {
 
 } // namespace
 
-redis_request::redis_request(std::vector<std::string> line)
-  : arguments(std::move(line)), spec(&row_of(arguments.front())) {
+redis_request::redis_request(std::vector<std::string> line) {
+  swap_line(line);
+}
+
+void redis_request::swap_line(std::vector<std::string>& line) {
+  arguments.swap(line);
+  spec = &row_of(arguments.front());
   // Hidden commands with keys are steps of other commands.
   if (spec->has(flag::hidden) && spec->keys.first != 0)
     spec = &row_of({});
@@ -205,9 +212,11 @@ bool can_be_merged(const core::command_spec& spec,
 std::optional<reply> merge_refusal(redis_host& host, size_t database,
                                    const redis_request& request) {
   const auto& spec = *request.spec;
-  if (!needs_merging(spec) || !keyspace_of(host, database).is_mergeable()
-      || spec.needs_linearizable() || can_be_merged(spec, request.arguments)
-      || request.keys().empty())
+  if (!needs_merging(spec))
+    return std::nullopt;
+  const auto* ks = host.view().find_keyspace(host.keyspace_id_of(database));
+  if (ks == nullptr || !ks->is_mergeable() || spec.needs_linearizable()
+      || can_be_merged(spec, request.arguments) || request.keys().empty())
     return std::nullopt;
   return reply::error(core::cannot_merge_text(spec));
 }
@@ -223,6 +232,27 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
   arguments.front()
     = spec.writes && !may_flush ? eval_without_flush : spec.single_key_form;
   return {};
+}
+
+bool is_single_key_call(const redis_request& request) {
+  const auto& [arguments, spec] = request;
+  const auto& keys = spec->keys;
+  auto count = static_cast<int64_t>(arguments.size());
+  return keys.first > 0 && keys.first < count
+         && keys.first == (keys.last < 0 ? count + keys.last : keys.last)
+         && spec->find_keys == nullptr
+         && !spec->has(flag::blocking | flag::script);
+}
+
+void run_single_key_call(redis_host& host, connection_state& connection,
+                         redis_request& request, pending_call& x) {
+  const auto& spec = *request.spec;
+  x.procedure = &procedure_for(spec);
+  x.arguments.swap(request.arguments);
+  x.key = x.arguments[static_cast<size_t>(spec.keys.first)];
+  x.may_be_stale = connection.client.accepts_stale_reads
+                   && may_be_stale(host, connection, spec);
+  connection.keyspace.call(x);
 }
 
 void run_command(const core::command_spec& spec, redis_call&& call) {
@@ -272,8 +302,7 @@ reply needs_linearizable(const core::command_spec& spec) {
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
-  keyspace_scope result{core::keyspace_id(host.databases()[client.database]),
-                        client.level};
+  keyspace_scope result{host.keyspace_id_of(client.database), client.level};
   // There, ONE would let commands such as MOVE read a stale value.
   if (result.level.level != core::consistency_level::keyspace_default
       && has_leaders(host, result.keyspace))
@@ -282,7 +311,7 @@ keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
 }
 
 keyspace_client keyspace_of(redis_host& host, size_t database) {
-  return {host, {core::keyspace_id(host.databases()[database]), {}}};
+  return {host, {host.keyspace_id_of(database), {}}};
 }
 
 } // namespace covey::redis

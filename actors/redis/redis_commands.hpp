@@ -43,6 +43,11 @@ struct redis_request {
   /// `line` starts with the command name. An unknown name gets a row whose
   /// handler replies with an error.
   explicit redis_request(std::vector<std::string> line);
+  /// Has no line until `swap_line`.
+  redis_request() = default;
+
+  /// Takes `line` as the constructor does, and leaves the previous one in it.
+  void swap_line(std::vector<std::string>& line);
 
   /// Whether the command exists and has the right number of arguments.
   bool is_valid() const;
@@ -51,8 +56,8 @@ struct redis_request {
   }
 
   std::vector<std::string> arguments;
-  /// Never null.
-  const core::command_spec* spec;
+  /// Never null if there is a line.
+  const core::command_spec* spec = nullptr;
 };
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client);
@@ -112,6 +117,13 @@ std::optional<core::reply> merge_refusal(redis_host& host, size_t database,
 core::reply prepare_for_leader(const redis_call& call,
                                const core::command_spec& spec,
                                std::vector<std::string>& arguments);
+
+/// Whether `access_of` alone decides how a valid request runs, because it has
+/// exactly one key and needs no preparation.
+bool is_single_key_call(const redis_request& request);
+/// Runs such a request as `run_command` would. `x` takes its arguments.
+void run_single_key_call(redis_host& host, connection_state& connection,
+                         redis_request& request, pending_call& x);
 
 /// Checks the arity and runs the command.
 void run_command(const core::command_spec& spec, redis_call&& call);

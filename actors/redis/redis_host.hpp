@@ -106,11 +106,21 @@ public:
     return true;
   }
 
-  /// Monotonic.
+  /// Monotonic. It may stand still while one message is handled.
   virtual uint64_t now_us() const = 0;
+  /// The same at this moment, after work that can take long.
+  virtual uint64_t exact_us() const {
+    return now_us();
+  }
 
-  /// Keyspaces by the numbers of SELECT.
+  /// Keyspaces by the numbers of SELECT. They never change.
   virtual const std::vector<std::string>& databases() const = 0;
+  uint32_t keyspace_id_of(size_t database) const {
+    if (keyspace_ids_.empty())
+      for (const auto& name : databases())
+        keyspace_ids_.push_back(core::keyspace_id(name));
+    return keyspace_ids_[database];
+  }
   /// limits.key-bytes.
   virtual size_t max_key_bytes() const {
     return 1024;
@@ -126,6 +136,9 @@ public:
 
   /// All work for clients runs through it.
   virtual core::time_slicer& slicer() = 0;
+
+private:
+  mutable std::vector<uint32_t> keyspace_ids_;
 };
 
 inline constexpr const char* too_many_clients

@@ -1,6 +1,5 @@
 #include "covey/actors/redis/redis_session.hpp"
 
-#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
@@ -22,47 +21,35 @@ using core::reply;
 /// For a client that has not logged in.
 constexpr core::resp_parser::limits anonymous_limits{10, 16 << 10, 64 << 10, 0};
 
-started_command note_start(redis_host& host, const connection_state& connection,
-                           const core::command_spec& spec) {
-  const auto& multi = connection.multi;
-  started_command result{{&spec, connection.next_database()},
-                         connection.active_us,
-                         multi.is_open() && !spec.has(flag::no_queue)};
-  if (!spec.has(flag::runs_queue))
-    return result;
-  auto commands = std::make_shared<std::vector<counted_command>>();
-  commands->reserve(multi.size());
+std::shared_ptr<const std::vector<counted_command>>
+queued_commands(redis_host& host, const connection_state& connection) {
+  auto result = std::make_shared<std::vector<counted_command>>();
+  result->reserve(connection.multi.size());
   auto database = connection.client.database;
-  for (const auto& x : multi.requests()) {
-    commands->push_back(
+  for (const auto& x : connection.multi.requests()) {
+    result->push_back(
       {x.spec, database,
        host.access().audit_line(connection.client, x, database)});
     database = database_after(host, x, database);
   }
-  result.transaction = std::move(commands);
   return result;
 }
 
-/// The error that replaces a reply that is too large. Only a read can fail at
-/// this point. The reply of a write is limited while that can still be undone.
-std::optional<reply> check_reply_size(const redis_host& host,
-                                      const core::command_spec& spec,
-                                      const reply& x) {
-  if (spec.writes || spec.has(flag::runs_queue))
-    return std::nullopt;
-  auto size = min_reply_bytes(x);
-  if (size <= host.most_answer_bytes())
-    return std::nullopt;
-  return reply::error("ERR the reply is too large ("
-                      + std::to_string(size >> 20)
-                      + " MB): request less data at a time");
+void note_start(redis_host& host, const connection_state& connection,
+                const core::command_spec& spec, started_command& out) {
+  out.spec = &spec;
+  out.database = connection.next_database();
+  out.started_us = connection.active_us;
+  out.is_queued = connection.multi.is_open() && !spec.has(flag::no_queue);
+  out.is_dropped = out.is_rejected = false;
+  if (spec.has(flag::runs_queue))
+    out.transaction = queued_commands(host, connection);
 }
 
-/// The memory of the arguments from `first` on.
-size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
+size_t argument_bytes(const std::vector<std::string>& xs) {
   size_t result = 0;
-  for (auto i = first; i < xs.size(); ++i)
-    result += xs[i].size() + sizeof(std::string);
+  for (const auto& x : xs)
+    result += x.size() + sizeof(std::string);
   return result;
 }
 
@@ -123,7 +110,7 @@ void redis_session::drain() {
 }
 
 port_session::input_state redis_session::state_of_input() const {
-  if (held_)
+  if (is_holding_)
     return input_state::holds_command;
   return order_.runs_alone() && !is_known() ? input_state::paused
                                             : input_state::awaits_input;
@@ -153,16 +140,15 @@ void redis_session::client_left() {
 }
 
 bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
-  if ((!held_ && !parse(input, replies)) || pause_.is_on())
+  if ((!is_holding_ && !parse(input, replies)) || pause_.is_on())
     return false;
   auto limit = is_known() ? host_.memory().reply_limit()
                           : core::client_memory::small_bytes;
   command_claim claim;
-  if (!replies.has_room(limit) || !order_.may_start(*held_, replies, claim))
+  if (!replies.has_room(limit) || !order_.may_start(held_, replies, claim))
     return false;
-  auto request = std::move(*held_);
-  held_.reset();
-  start(request, claim, replies);
+  is_holding_ = false;
+  start(claim, replies);
   return true;
 }
 
@@ -172,36 +158,28 @@ void redis_session::flush_commands() {
 
 bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
   using outcome = core::resp_parser::outcome;
-  if (state_of_input() == input_state::paused)
+  if (input.size() == 0 || state_of_input() == input_state::paused)
     return false;
   parser_.restrict_to(is_known() ? limits_ : anonymous_limits);
   for (;;) {
-    if (auto& spare = host_.calls().spare_arguments;
-        !spare.empty() && input.size() > 0 && parser_.needs_memory()) {
-      parser_.reuse(std::move(spare.back()));
-      spare.pop_back();
-    }
     auto rest = input.view();
-    auto counted = parser_.arguments.size();
     auto found = parser_.next(rest);
     input.consume(input.size() - rest.size());
-    parsed_bytes_ += argument_bytes(parser_.arguments, counted);
+    parsed_bytes_ = parser_.memory_bytes();
     if (found == outcome::more)
       return false;
-    auto xs = std::exchange(parser_.arguments, {});
     if (found == outcome::command) {
-      held_.emplace(std::move(xs));
-      return true;
+      held_.swap_line(parser_.arguments);
+      return is_holding_ = true;
     }
+    auto xs = std::exchange(parser_.arguments, {});
     parsed_bytes_ = 0;
     state_->multi.abort();
     state_->closing = found == outcome::error;
     if (!xs.empty())
       count_outcome(
-        host_,
-        {{redis_request{std::move(xs)}.spec, state_->next_database()},
-         host_.now_us()},
-        reply::error(parser_.error));
+        host_, {{redis_request{std::move(xs)}.spec, state_->next_database()}},
+        reply::error(parser_.error), 0);
     refuse(parser_.error, replies);
     if (state_->closing)
       return false;
@@ -215,128 +193,125 @@ void redis_session::refuse(std::string why, reply_queue& replies) {
   finish(number, reply::error(std::move(why)));
 }
 
-void redis_session::start(redis_request& request, command_claim& claim,
-                          reply_queue& replies) {
-  ticket id;
-  auto* command = host_.slots().commands.add(id);
-  if (command == nullptr) {
-    parsed_bytes_ = 0;
-    state_->multi.abort();
-    return refuse(client_memory_full, replies);
-  }
-  const auto& spec = *request.spec;
+void redis_session::start(command_claim& claim, reply_queue& replies) {
+  const auto& spec = *held_.spec;
   if (auto verb = verb_of(spec))
     ++activity().requests[static_cast<size_t>(*verb)];
-  command->session = weak_from_this();
-  command->number
-    = replies.open(std::exchange(parsed_bytes_, 0)
-                   + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0));
-  host_.monitor().begin(command->trace, request, state_->next_database());
-  state_->active_us = command->trace.started_us;
+  auto bytes = std::exchange(parsed_bytes_, 0);
+  auto& command = host_.slots().commands.take(host_);
+  command.session = weak_from_this();
+  command.number = replies.open(
+    bytes + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0));
+  command.claim = std::move(claim);
+  command.is_call = false;
+  state_->active_us = host_.now_us();
   state_->last_command = spec.name;
-  command->claim = std::move(claim);
-  order_.begin(command->number, spec, command->claim);
-  command->started = note_start(host_, *state_, spec);
-  command->trace.is_queued = command->started.is_queued;
-  run(request, *command, [&host = host_, packed = id.pack()](const reply& x) {
-    finish_command(host, ticket::unpack(packed), x);
-  });
+  order_.begin(command.number, spec, command.claim);
+  note_start(host_, *state_, spec, command.started);
+  constexpr size_t max_short_command_bytes = 1 << 10;
+  is_short_step = bytes <= max_short_command_bytes;
+  run(held_, command);
 }
 
-void redis_session::finish_command(redis_host& host, const ticket& id,
-                                   const reply& x) {
-  auto& commands = host.slots().commands;
-  const auto* command = commands.find(id);
-  if (command == nullptr)
-    return;
-  auto error = check_reply_size(host, *command->started.spec, x);
-  const auto& result = error ? *error : x;
-  count_outcome(host, command->started, result);
-  auto session
-    = std::static_pointer_cast<redis_session>(command->session.lock());
-  auto number = command->number;
-  if (session) {
-    host.monitor().end(command->trace, session->state_->client, result);
-    session->order_.end(number, command->claim);
-  }
-  commands.remove(id);
-  if (session)
-    session->finish(number, result);
-}
-
-std::optional<reply> redis_session::intercept(const redis_request& request) {
+std::optional<reply> redis_session::intercept(const redis_request& request,
+                                              bool is_valid) {
   const auto& client = state_->client;
+  const auto& spec = *request.spec;
   auto database = state_->next_database();
-  auto error = host_.access().refusal(client, request, database);
-  if (!error && request.is_valid())
-    error = merge_refusal(host_, database, request);
-  // The commands of a transaction count when they are queued.
-  if (!error && request.is_valid() && verb_of(*request.spec)
-      && !request.spec->has(flag::runs_queue))
-    error = host_.charge_request(core::keyspace_id(host_.databases()[database]),
-                                 &pause_);
-  if (error) {
+  auto reject = [this](std::optional<reply>& error) {
     state_->multi.abort();
-    return error;
-  }
+    return std::move(error);
+  };
+  if (auto error = host_.access().refusal(client, request, database))
+    return reject(error);
+  if (is_valid)
+    if (auto error = merge_refusal(host_, database, request))
+      return reject(error);
+  // The commands of a transaction count when they are queued.
+  if (is_valid && verb_of(spec) && !spec.has(flag::runs_queue))
+    if (auto error
+        = host_.charge_request(host_.keyspace_id_of(database), &pause_))
+      return reject(error);
   // Some clients look for other nodes only after a lost connection.
-  if (request.spec->keys.first != 0 && host_.failover().is_in_minority()
-      && !(may_be_stale(host_, *state_, *request.spec)
+  if (spec.keys.first != 0 && host_.failover().is_in_minority()
+      && !(may_be_stale(host_, *state_, spec)
            && host_.failover().tolerates_minority(client))
       && must_leave(host_, database)) {
     state_->closing = true;
     return no_reply();
   }
-  if (client.protocol == 2 && host_.pubsub().subscriptions().contains(client.id)
-      && request.is_valid())
+  if (is_valid && client.protocol == 2
+      && host_.pubsub().subscriptions().contains(client.id))
     return reply_to_subscriber(request);
   return std::nullopt;
 }
 
-void redis_session::run(redis_request& request,
-                        command_slots::running_command& command,
-                        reply_to done) {
-  auto& trace = command.trace;
+void redis_session::run(redis_request& request, running_command& command) {
   const auto& spec = *request.spec;
-  if (auto result = intercept(request)) {
-    trace.is_rejected = result->is_error();
-    command.started.is_dropped = state_->closing && !trace.is_rejected;
-    done(std::move(*result));
-    return;
+  auto& started = command.started;
+  auto is_valid = request.is_valid();
+  if (auto result = intercept(request, is_valid)) {
+    started.is_rejected = result->is_error();
+    started.is_dropped = state_->closing && !started.is_rejected;
+    command.arguments.swap(request.arguments);
+    return command.end(*result);
   }
   if (host_.shared().monitors.load(std::memory_order_relaxed) > 0)
-    host_.monitor().commands.record(state_->client, request,
-                                    state_->next_database());
-  if (!request.is_valid()
-      || (spec.needs_linearizable()
-          && !access_of(host_, state_->keyspace, spec, request.arguments))) {
-    // run_command replies with the error.
-    trace.is_rejected = true;
+    host_.monitor().commands.record(state_->client, request, started.database);
+  // If so, run_command replies with the error.
+  started.is_rejected
+    = !is_valid
+      || (!command.claim.access && spec.needs_linearizable()
+          && !access_of(host_, state_->keyspace, spec, request.arguments));
+  auto runs_now = !started.is_rejected && !started.is_queued;
+  if (auto& tracking = host_.pubsub().tracking(); runs_now && !tracking.empty())
+    tracking.note_command(*state_, request, command.number);
+  // No command with a key is administrative.
+  if (runs_now && command.claim.is_single_key) {
+    command.is_call = true;
+    command.access = *command.claim.access;
+    return run_single_key_call(host_, *state_, request, command);
+  }
+  is_short_step = false;
+  summarize_command(spec, request.arguments, command.summary);
+  if (started.is_rejected) {
     state_->multi.abort();
-  } else if (state_->multi.is_open() && !spec.has(flag::no_queue)) {
+  } else if (started.is_queued) {
     auto bytes = argument_bytes(request.arguments);
     state_->queued_database
       = database_after(host_, request, state_->queued_database);
-    done(state_->multi.add(std::move(request), bytes, host_.memory(),
-                           state_->client.login));
-    return;
+    return command.end(state_->multi.add(std::move(request), bytes,
+                                         host_.memory(), state_->client.login));
   } else {
-    if (auto line = host_.access().audit(state_->client, request,
-                                         state_->client.database);
-        !line.empty())
-      command.started.audit = std::move(line);
-    if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
-      tracking.note_command(*state_, request, command.number);
+    started.audit
+      = host_.access().audit(state_->client, request, state_->client.database);
   }
-  run_command(spec, {host_, state_->client, std::move(request.arguments),
-                     std::move(done), state_.get()});
+  auto done = [&slots = host_.slots(), id = command.id](const reply& x) {
+    if (auto* found = slots.commands.find(id))
+      found->end(x);
+  };
+  run_command(spec, {host_, state_->client, std::move(request.arguments), done,
+                     state_.get()});
 }
 
-void redis_session::finish(uint64_t number, const reply& x) {
+void redis_session::end_command(running_command& command, const reply& x,
+                                std::optional<std::string_view> text,
+                                uint64_t now_us) {
+  auto number = command.number;
+  host_.monitor().end(command, state_->client, x, now_us);
+  order_.end(number, command.claim);
+  host_.slots().release(command);
+  finish(number, x, text);
+}
+
+void redis_session::finish(uint64_t number, const reply& x,
+                           std::optional<std::string_view> text) {
   if (x.is_error())
     ++activity().failed;
   complete(number, [&](std::string& out) {
-    if (x.what != reply::kind::nil || x.number != no_reply().number)
+    if (text)
+      write_text(x.what, *text, out);
+    else if (x.what != reply::kind::nil || x.number != no_reply().number)
       write_reply(x, state_->client.protocol, out);
   });
   if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())

@@ -46,6 +46,9 @@ public:
   bool has_answered(uint64_t end) const {
     return replies().first() >= end;
   }
+  /// The session's part of `running_command::end`.
+  void end_command(running_command& command, const core::reply& x,
+                   std::optional<std::string_view> text, uint64_t now_us);
 
 private:
   redis_session(redis_host& host, std::shared_ptr<connection_state> state,
@@ -67,16 +70,14 @@ private:
   bool parse(core::byte_queue& input, reply_queue& replies);
   /// Answers a command that cannot be read.
   void refuse(std::string why, reply_queue& replies);
-  void start(redis_request& request, command_claim& claim,
-             reply_queue& replies);
+  /// Starts `held_`.
+  void start(command_claim& claim, reply_queue& replies);
   /// The reply to a command that this connection cannot run as usual.
-  std::optional<core::reply> intercept(const redis_request& request);
-  void run(redis_request& request, command_slots::running_command& command,
-           reply_to done);
-  /// Counts the command, even if its session has ended, and sends its reply.
-  static void finish_command(redis_host& host, const ticket& id,
-                             const core::reply& x);
-  void finish(uint64_t number, const core::reply& x);
+  std::optional<core::reply> intercept(const redis_request& request,
+                                       bool is_valid);
+  void run(redis_request& request, running_command& command);
+  void finish(uint64_t number, const core::reply& x,
+              std::optional<std::string_view> text = {});
 
   redis_host& host_;
   std::shared_ptr<connection_state> state_;
@@ -84,8 +85,9 @@ private:
   core::resp_parser parser_;
   /// Of the command that is being parsed, or is in `held_`.
   size_t parsed_bytes_ = 0;
-  /// Read, and not started yet.
-  std::optional<redis_request> held_;
+  /// Read and not started yet, or else only memory for the next command.
+  redis_request held_;
+  bool is_holding_ = false;
   command_order order_{host_, *state_};
   rate_pause pause_{*this};
 };

@@ -32,7 +32,8 @@ public:
   }
   /// Copies the borrowed bytes that have not been consumed.
   void keep_borrowed() {
-    append(std::exchange(borrowed_, {}));
+    if (!borrowed_.empty())
+      append(std::exchange(borrowed_, {}));
   }
   /// Valid until the next change.
   std::string_view view() const {
@@ -51,6 +52,8 @@ public:
       return;
     if (bytes_.capacity() > kept_bytes)
       bytes_.substr(head_).swap(bytes_);
+    else if (head_ == bytes_.size())
+      bytes_.clear();
     else
       bytes_.erase(0, head_);
     head_ = 0;

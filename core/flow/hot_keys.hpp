@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/hash.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -31,26 +33,8 @@ public:
   static constexpr uint32_t memory = 8192;
 
   void note(uint32_t keyspace, std::string_view key) {
-    if (++requests_ % one_in != 0)
-      return;
-    if (++seen_ >= memory)
-      halve();
-    auto i = std::find_if(rows_.begin(), rows_.end(), [&](const row& x) {
-      return x.keyspace == keyspace && x.key == key;
-    });
-    if (i != rows_.end()) {
-      ++i->count;
-      return;
-    }
-    if (rows_.size() < most_rows) {
-      rows_.push_back({keyspace, std::string{key}, 1, 0});
-      return;
-    }
-    auto& least = *std::min_element(rows_.begin(), rows_.end(),
-                                    [](const row& x, const row& y) {
-                                      return x.count < y.count;
-                                    });
-    least = {keyspace, std::string{key}, least.count + 1, least.count};
+    if (++requests_ % one_in == 0)
+      sample(keyspace, key);
   }
 
   /// The most requested keys, in descending order, however small their shares.
@@ -73,6 +57,7 @@ private:
   static constexpr size_t most_rows = 64;
 
   struct row {
+    uint64_t hash;
     uint32_t keyspace;
     std::string key;
     uint32_t count;
@@ -80,6 +65,25 @@ private:
     uint32_t maybe;
   };
 
+  void sample(uint32_t keyspace, std::string_view key) {
+    if (++seen_ >= memory)
+      halve();
+    auto hash = hash64(key);
+    auto* least = rows_.data();
+    for (auto& x : rows_) {
+      if (x.hash == hash && x.keyspace == keyspace && x.key == key) {
+        ++x.count;
+        return;
+      }
+      least = x.count < least->count ? &x : least;
+    }
+    if (rows_.size() < most_rows)
+      least = &rows_.emplace_back();
+    least->hash = hash;
+    least->keyspace = keyspace;
+    least->key = key;
+    least->maybe = least->count++;
+  }
   void halve() {
     seen_ /= 2;
     for (auto& x : rows_) {

@@ -2,15 +2,15 @@
 
 #pragma once
 
-#include "covey/core/base/flat_table.hpp"
-#include "covey/core/base/ring_queue.hpp"
+#include "covey/core/base/linked_queue.hpp"
 #include "covey/core/flow/answer_forecast.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <map>
 #include <optional>
+#include <unordered_map>
 
 namespace covey::core {
 
@@ -19,6 +19,7 @@ namespace covey::core {
 /// cannot starve the others. The caller bounds the number of requests it adds.
 class request_queue {
 public:
+  /// A lane may get up to an eighth less while another one is hot.
   static constexpr size_t max_per_lane = 128;
 
   /// One request may always be in flight, whatever its size.
@@ -27,15 +28,27 @@ public:
     uint64_t bytes = 0;
   };
 
-  /// `bytes` is empty for a read, which is assumed to resemble recent reads.
-  void add(uint64_t id, uint64_t lane, std::optional<uint64_t> bytes);
-  /// A request to send now. It is in flight until `retry` or `remove`.
-  std::optional<uint64_t> next(const window& room, uint64_t now_ms);
-  /// Schedules a refused request again after a backoff. Returns false, and does
-  /// nothing, if that would be after `deadline_ms`.
-  bool retry(uint64_t id, uint64_t now_ms, uint64_t deadline_ms);
+  /// The caller keeps it in place from `add` to `remove`.
+  struct request {
+    request* next = nullptr;
+    uint64_t lane = 0;
+    std::optional<uint64_t> bytes;
+    uint32_t refusals = 0;
+    /// It counts in its lane instead of the lane's bucket.
+    bool is_in_lane = false;
+  };
+
+  /// `lane` is a hash. `bytes` is empty for a read, which is assumed to
+  /// resemble recent reads.
+  void add(request& x, uint64_t lane, std::optional<uint64_t> bytes);
+  /// A request to send now, or null. It is in flight until `retry` or `remove`.
+  request* next(const window& room, uint64_t now_ms);
+  /// Schedules a refused request again after a backoff, whose jitter depends on
+  /// `seed`. Returns false, and does nothing, if that would be after
+  /// `deadline_ms`.
+  bool retry(request& x, uint64_t seed, uint64_t now_ms, uint64_t deadline_ms);
   /// The request must be in flight.
-  void remove(uint64_t id);
+  void remove(request& x);
   void observe_read(uint64_t bytes) {
     average_.observed(bytes);
   }
@@ -44,24 +57,26 @@ public:
   }
 
 private:
-  struct request {
-    uint64_t lane = 0;
-    std::optional<uint64_t> bytes;
-    uint32_t refusals = 0;
-  };
+  /// Most lanes have few requests. They only count in a bucket of their hash,
+  /// and get an entry in `lanes_` once that is full.
+  static constexpr size_t max_per_bucket = max_per_lane / 8;
+
   struct lane_state {
     /// Ready, in flight, or waiting for a retry.
     size_t active = 0;
-    std::list<uint64_t> waiting;
+    linked_queue<request> waiting;
   };
 
+  uint8_t& bucket_of(const request& x) {
+    return buckets_[x.lane % buckets_.size()];
+  }
   void leave_window(const request& x);
 
-  flat_table<request> requests_;
-  flat_table<lane_state> lanes_;
-  ring_queue<uint64_t> ready_;
-  /// Request ids by the time they are due.
-  std::multimap<uint64_t, uint64_t> retries_;
+  std::array<uint8_t, 1024> buckets_{};
+  std::unordered_map<uint64_t, lane_state> lanes_;
+  linked_queue<request> ready_;
+  /// By the time they are due.
+  std::multimap<uint64_t, request*> retries_;
   size_t in_flight_ = 0;
   size_t reads_in_flight_ = 0;
   uint64_t bytes_in_flight_ = 0;

@@ -6,11 +6,6 @@
 
 namespace covey::core {
 
-bool command_spec::accepts_count(size_t arguments) const {
-  auto required = static_cast<size_t>(std::abs(arity));
-  return arity > 0 ? arguments == required : arguments >= required;
-}
-
 std::vector<std::string_view>
 command_spec::keys_in(const std::vector<std::string>& arguments) const {
   if (find_keys != nullptr)

@@ -222,7 +222,10 @@ struct command_spec {
   bool sets_pairs() const {
     return keys.step == 2;
   }
-  bool accepts_count(size_t arguments) const;
+  bool accepts_count(size_t arguments) const {
+    auto count = static_cast<int64_t>(arguments);
+    return arity > 0 ? count == arity : count >= -arity;
+  }
   /// Views into `arguments`, which may have the wrong arity.
   std::vector<std::string_view>
   keys_in(const std::vector<std::string>& arguments) const;

@@ -5,7 +5,6 @@
 #include "covey/core/redis/command_spec.hpp"
 
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace covey::core {
@@ -26,7 +25,8 @@ public:
 
 private:
   std::vector<command_spec> rows_;
-  std::unordered_map<std::string_view, const command_spec*> by_name_;
+  /// A hash table with linear probing. Its size is a power of two.
+  std::vector<const command_spec*> by_name_;
 };
 
 } // namespace covey::core

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <utility>
 
 namespace covey::core {
@@ -77,6 +78,47 @@ size_t next_argument_limit(const std::vector<std::string>& arguments,
            : usual;
 }
 
+enum class number_line : uint8_t { whole, more, wrong };
+
+/// A number between its sign and the end of its line.
+number_line read_any_number(std::string_view& in, char sign, int64_t& out) {
+  auto end = in.substr(0, max_number).find('\r');
+  if (end == std::string_view::npos)
+    return in.size() >= max_number ? number_line::wrong : number_line::more;
+  if (end + 1 >= in.size())
+    return number_line::more;
+  const auto* last = in.data() + end;
+  auto [stop, code] = std::from_chars(in.data() + 1, last, out);
+  if (in.front() != sign || in[end + 1] != '\n' || code != std::errc{}
+      || stop != last)
+    return number_line::wrong;
+  in.remove_prefix(end + 2);
+  return number_line::whole;
+}
+
+/// The same, for input that starts with `sign`. Most numbers have few digits.
+inline number_line read_number(std::string_view& in, char sign, int64_t& out) {
+  constexpr size_t max_short_digits = 9;
+  auto last = std::min(in.size(), max_short_digits + 3);
+  int64_t value = 0;
+  for (size_t i = 1; i + 2 < last; ++i) {
+    auto digit = static_cast<uint8_t>(in[i] - '0');
+    if (digit > 9)
+      break;
+    value = value * 10 + digit;
+    if (in[i + 1] == '\r' && in[i + 2] == '\n') {
+      out = value;
+      in.remove_prefix(i + 3);
+      return number_line::whole;
+    }
+  }
+  // A copy lets the caller keep `in` in registers.
+  auto rest = in;
+  auto result = read_any_number(rest, sign, out);
+  in = rest;
+  return result;
+}
+
 } // namespace
 
 bool split_line(std::string_view text, std::vector<std::string>& out) {
@@ -103,22 +145,6 @@ resp_parser::outcome resp_parser::fail(const char* why) {
   return outcome::error;
 }
 
-resp_parser::line resp_parser::read_number(std::string_view& in, char sign,
-                                           int64_t& out) {
-  auto end = in.substr(0, max_number).find('\r');
-  if (end == std::string_view::npos)
-    return in.size() >= max_number ? line::wrong : line::more;
-  if (end + 1 >= in.size())
-    return line::more;
-  const auto* last = in.data() + end;
-  auto [stop, code] = std::from_chars(in.data() + 1, last, out);
-  if (in.front() != sign || in[end + 1] != '\n' || code != std::errc{}
-      || stop != last)
-    return line::wrong;
-  in.remove_prefix(end + 2);
-  return line::whole;
-}
-
 resp_parser::outcome resp_parser::inline_command(std::string_view& in) {
   auto end = in.substr(0, max_line).find('\n');
   if (end == std::string_view::npos)
@@ -128,8 +154,12 @@ resp_parser::outcome resp_parser::inline_command(std::string_view& in) {
   if (!text.empty() && text.back() == '\r')
     text.remove_suffix(1);
   in.remove_prefix(end + 1);
-  return split_line(text, arguments) ? outcome::command
-                                     : fail("unbalanced quotes in request");
+  arguments.clear();
+  auto is_valid = split_line(text, arguments);
+  count_ = arguments.size();
+  for (const auto& x : arguments)
+    stored_bytes_ += x.size();
+  return is_valid ? outcome::command : fail("unbalanced quotes in request");
 }
 
 bool resp_parser::skip(std::string_view& in) {
@@ -144,78 +174,88 @@ resp_parser::outcome resp_parser::end_of_command() {
 }
 
 resp_parser::outcome resp_parser::next(std::string_view& in) {
-  count_ = arguments.size();
+  if (missing_ == 0) {
+    count_ = stored_bytes_ = bytes_ = 0;
+    error.clear();
+  }
   auto result = parse(in);
-  arguments.resize(count_);
+  if (result != outcome::more && arguments.size() != count_)
+    arguments.resize(count_);
   return result;
 }
 
+bool resp_parser::check_large_argument() {
+  auto size = static_cast<size_t>(size_);
+  if (size_ < 0 || size > limits_.skipped_bytes)
+    return false;
+  auto limit = next_argument_limit(arguments, count_, limits_.argument_bytes);
+  if (size > limit) {
+    error = "ERR an argument is too large: " + std::to_string(size)
+            + " bytes, the limit is " + std::to_string(limit);
+    skipped_ = size + 2;
+    size_ = -1;
+  }
+  return true;
+}
+
+inline void resp_parser::store(std::string_view argument) {
+  stored_bytes_ += argument.size();
+  if (count_++ == arguments.size())
+    arguments.emplace_back(argument);
+  else if (auto& to = arguments[count_ - 1]; to.size() == argument.size())
+    std::memcpy(to.data(), argument.data(), argument.size());
+  else
+    to.assign(argument);
+}
+
 resp_parser::outcome resp_parser::parse(std::string_view& in) {
-  while (!in.empty()) {
-    if (missing_ == 0) {
-      arguments.clear();
-      count_ = 0;
-      error.clear();
-      bytes_ = 0;
-      if (in.front() != '*') {
-        auto result = inline_command(in);
-        count_ = arguments.size();
-        if (result != outcome::command || !arguments.empty())
-          return result;
-        continue;
-      }
-      auto found = read_number(in, '*', missing_);
-      if (found == line::more)
-        return outcome::more;
-      if (found == line::wrong
-          || missing_ > static_cast<int64_t>(limits_.arguments))
-        return fail("invalid multibulk length");
-      missing_ = std::max<int64_t>(missing_, 0);
-      if (!spare_.empty())
-        arguments = std::exchange(spare_, {});
-      // The announced count is not trusted with more memory than that.
-      arguments.reserve(static_cast<size_t>(std::min<int64_t>(missing_, 8)));
+  while (missing_ == 0 && !in.empty()) {
+    if (in.front() != '*') {
+      if (auto result = inline_command(in);
+          result != outcome::command || count_ > 0)
+        return result;
       continue;
+    }
+    int64_t count = 0;
+    auto found = read_number(in, '*', count);
+    if (found == number_line::more)
+      return outcome::more;
+    if (found == number_line::wrong
+        || count > static_cast<int64_t>(limits_.arguments))
+      return fail("invalid multibulk length");
+    missing_ = std::max<int64_t>(count, 0);
+    // The announced count is not trusted with more memory than that.
+    if (arguments.empty())
+      arguments.reserve(static_cast<size_t>(std::min<int64_t>(missing_, 32)));
+  }
+  while (!in.empty()) {
+    if (size_ < 0 && skipped_ == 0) {
+      if (in.front() != '$')
+        return fail("expected '$'");
+      auto found = read_number(in, '$', size_);
+      if (found == number_line::more)
+        return outcome::more;
+      if (found == number_line::wrong
+          || (static_cast<size_t>(size_) > limits_.argument_bytes
+              && !check_large_argument()))
+        return fail("invalid bulk length");
+      bytes_ += static_cast<size_t>(std::max<int64_t>(size_, 0));
+      if (bytes_ > limits_.command_bytes)
+        return fail("too big multibulk request");
     }
     if (skipped_ > 0) {
       if (!skip(in))
         return outcome::more;
-      if (--missing_ == 0)
-        return end_of_command();
-      continue;
-    }
-    if (size_ < 0) {
-      if (in.front() != '$')
-        return fail("expected '$'");
-      auto found = read_number(in, '$', size_);
-      if (found == line::more)
+    } else {
+      auto size = static_cast<size_t>(size_);
+      if (in.size() < size + 2)
         return outcome::more;
-      auto most = std::max(limits_.argument_bytes, limits_.skipped_bytes);
-      if (found == line::wrong || size_ < 0
-          || size_ > static_cast<int64_t>(most))
-        return fail("invalid bulk length");
-      auto limit
-        = next_argument_limit(arguments, count_, limits_.argument_bytes);
-      if (size_ > static_cast<int64_t>(limit)) {
-        error = "ERR an argument is too large: " + std::to_string(size_)
-                + " bytes, the limit is " + std::to_string(limit);
-        skipped_ = static_cast<size_t>(std::exchange(size_, -1)) + 2;
-        continue;
-      }
-      bytes_ += static_cast<size_t>(size_);
-      if (bytes_ > limits_.command_bytes)
-        return fail("too big multibulk request");
+      if (in[size] != '\r' || in[size + 1] != '\n')
+        return fail("expected a line end after an argument");
+      store({in.data(), size});
+      in.remove_prefix(size + 2);
+      size_ = -1;
     }
-    auto size = static_cast<size_t>(size_);
-    if (in.size() < size + 2)
-      return outcome::more;
-    if (in[size] != '\r' || in[size + 1] != '\n')
-      return fail("expected a line end after an argument");
-    if (count_ == arguments.size())
-      arguments.emplace_back();
-    arguments[count_++].assign(in.substr(0, size));
-    in.remove_prefix(size + 2);
-    size_ = -1;
     if (--missing_ == 0)
       return end_of_command();
   }

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace covey::core {
@@ -39,13 +38,9 @@ public:
   /// Takes from the front of `in` what it has read. Empty commands are skipped.
   outcome next(std::string_view& in);
 
-  /// The next command overwrites these strings, instead of allocating.
-  void reuse(std::vector<std::string> strings) {
-    spare_ = std::move(strings);
-  }
-  /// Whether the next command would use the argument of `reuse`.
-  bool needs_memory() const {
-    return missing_ == 0 && spare_.empty();
+  /// Of the arguments of the current command that have been read.
+  size_t memory_bytes() const {
+    return stored_bytes_ + count_ * sizeof(std::string);
   }
 
   /// Of clients that nobody knows yet.
@@ -53,25 +48,28 @@ public:
     limits_ = x;
   }
 
+  /// Not valid after `more`. Between commands the caller may replace it with
+  /// any strings, whose memory the next command reuses.
   std::vector<std::string> arguments;
   std::string error;
 
 private:
-  enum class line : uint8_t { whole, more, wrong };
-  /// A number between its sign and the end of its line.
-  line read_number(std::string_view& in, char sign, int64_t& out);
   /// As `next`, but `arguments` may have more than `count_` strings.
   outcome parse(std::string_view& in);
   outcome inline_command(std::string_view& in);
+  /// Handles an announced size that exceeds the usual limit. False if the
+  /// client must be disconnected.
+  bool check_large_argument();
+  void store(std::string_view argument);
   /// Drops the rest of an argument that is too large: true once it is over.
   bool skip(std::string_view& in);
   outcome end_of_command();
   outcome fail(const char* why);
 
   limits limits_;
-  std::vector<std::string> spare_;
   /// The arguments that have been read.
   size_t count_ = 0;
+  size_t stored_bytes_ = 0;
   /// Arguments that are to come; 0: a command begins.
   int64_t missing_ = 0;
   /// Of the next one; -1: not read yet.

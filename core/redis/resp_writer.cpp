@@ -1,5 +1,6 @@
 #include "covey/core/redis/resp_writer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <string_view>
@@ -8,23 +9,47 @@ namespace covey::core {
 
 namespace {
 
-/// Replaces line breaks, because the text may come from a client.
-void write_line(char sign, std::string_view text, std::string& out) {
-  out += sign;
-  for (auto c : text)
-    out += c == '\r' || c == '\n' ? ' ' : c;
-  out += "\r\n";
+/// Up to this size, a text is appended together with its header and line end.
+constexpr size_t max_short_text = 256;
+constexpr size_t max_header = 24;
+
+char* put_line_end(char* to) {
+  *to++ = '\r';
+  *to++ = '\n';
+  return to;
 }
 
-void write_size(char sign, size_t n, std::string& out) {
-  std::array<char, 24> line{sign};
-  auto* end = std::to_chars(&line[1], &line[21], n).ptr;
-  *end++ = '\r';
-  *end++ = '\n';
+template <class Number>
+char* put_header(char sign, Number n, char* to) {
+  *to = sign;
+  return put_line_end(std::to_chars(to + 1, to + max_header - 2, n).ptr);
+}
+
+/// Replaces line breaks, because the text may come from a client.
+void write_line(char sign, std::string_view text, std::string& out) {
+  auto start = out.size();
+  out.append(text.size() + 3, sign);
+  auto* to = &out[start + 1];
+  for (auto c : text)
+    *to++ = c == '\r' || c == '\n' ? ' ' : c;
+  put_line_end(to);
+}
+
+template <class Number>
+void write_size(char sign, Number n, std::string& out) {
+  std::array<char, max_header> line;
+  auto* end = put_header(sign, n, line.data());
   out.append(line.data(), static_cast<size_t>(end - line.data()));
 }
 
 void write_string(char sign, std::string_view text, std::string& out) {
+  if (text.size() <= max_short_text) {
+    std::array<char, max_header + max_short_text + 2> whole;
+    auto* end = put_header(sign, text.size(), whole.data());
+    end = put_line_end(std::copy(text.begin(), text.end(), end));
+    out.append(whole.data(), static_cast<size_t>(end - whole.data()));
+    return;
+  }
   write_size(sign, text.size(), out);
   // Otherwise the line end could make the buffer grow, and copy the text again.
   if (auto size = out.size() + text.size() + 2; size > out.capacity())
@@ -51,6 +76,13 @@ size_t min_reply_bytes(const reply& x) {
   return result;
 }
 
+void write_text(reply::kind what, std::string_view text, std::string& out) {
+  if (what == reply::kind::status)
+    write_line('+', text, out);
+  else
+    write_string('$', text, out);
+}
+
 void write_reply(const reply& x, int protocol, std::string& out) {
   switch (x.what) {
     case reply::kind::nil:
@@ -67,10 +99,7 @@ void write_reply(const reply& x, int protocol, std::string& out) {
         return write_line('#', x.number != 0 ? "t" : "f", out);
       [[fallthrough]];
     case reply::kind::integer:
-      out += ':';
-      out += std::to_string(x.number);
-      out += "\r\n";
-      return;
+      return write_size(':', x.number, out);
     case reply::kind::real:
     case reply::kind::big_number:
       if (protocol == 3)

@@ -20,7 +20,8 @@ basic_port_state::start(pointer actor,
   cache_.emplace(with.node, with.cache);
   refresh();
   port_protocol& protocol = *this;
-  broker_.emplace(*actor, *actor->loop(), *config, with, protocol);
+  keyspace_host& host = *this;
+  broker_.emplace(*actor, *actor->loop(), *config, with, protocol, host);
   protocol_ = config->start_protocol(
     *this, *with.node, *config->latencies[with.node->worker.index]);
   return broker_->handlers().or_else(
@@ -127,6 +128,9 @@ void basic_port_state::empty_keyspace(const std::string& keyspace,
 caf::behavior basic_port(basic_port_state::pointer self,
                          const std::shared_ptr<const basic_port_config>& config,
                          const basic_port_worker& with) {
+  // The gateway has exited already, so the supervisor restarts both.
+  if (with.node->worker.gate.expired())
+    return {};
   return self->state.start(self, config, with);
 }
 

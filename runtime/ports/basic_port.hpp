@@ -65,7 +65,7 @@ private:
   }
   std::optional<core::reply> charge_request(uint32_t keyspace,
                                             rate_pause* pause) override {
-    return broker_->charge_request(*this, keyspace, pause);
+    return broker_->charge_request(keyspace, pause);
   }
   /// Nothing can wait for the keys or the messages of such a port.
   void deliver_events(uint32_t, core::operation_events,

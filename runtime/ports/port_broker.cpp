@@ -1,7 +1,9 @@
 #include "covey/runtime/ports/port_broker.hpp"
 
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/messages/message_clock.hpp"
 #include "covey/messages/network/doorman.hpp"
 #include "covey/runtime/node_clocks.hpp"
 
@@ -24,13 +26,50 @@ constexpr uint64_t sweep_period_ms = 1'000;
 /// Less than what connections read at once: those are copied, not asked for.
 constexpr size_t max_read_bytes = 32 << 10;
 /// The node answers by the deadline; this limit covers lost responses.
-constexpr uint64_t longest_answer_ms = 60'000;
+constexpr uint64_t longest_answer_us = 60'000'000;
 /// A stopping node waits this long for clients to take their replies.
 constexpr uint64_t max_last_reply_ms = 2'000;
 constexpr size_t min_worker_handshakes = 32;
 
 caf::io::network::default_multiplexer& socket_loop(event_loop& loop) {
   return static_cast<caf::io::network::default_multiplexer&>(loop);
+}
+
+/// Has a broker handle `go` once its loop has read all ready sockets. Unlike a
+/// message, it does not pass through the mailbox.
+class flush_job final : public caf::ref_counted, public caf::resumable {
+public:
+  explicit flush_job(caf::io::broker& self)
+    : self_(self), keeps_alive_(self.ctrl()) {}
+
+  subtype_t subtype() const override {
+    return io_actor;
+  }
+  resume_result resume(caf::execution_unit* loop, size_t) override {
+    if (self_.getf(caf::abstract_actor::is_terminated_flag))
+      return done;
+    message_clock clock;
+    caf::mailbox_element_vals<caf::atom_value> go{
+      nullptr, caf::make_message_id(), {}, go_atom::get_value()};
+    self_.activate(loop, go);
+    return done;
+  }
+  void intrusive_ptr_add_ref_impl() override {
+    ref();
+  }
+  void intrusive_ptr_release_impl() override {
+    deref();
+  }
+
+private:
+  caf::io::broker& self_;
+  caf::strong_actor_ptr keeps_alive_;
+};
+
+std::shared_ptr<request_gate> gate_of(const node_context& node) {
+  auto result = node.worker.gate.lock();
+  COVEY_CHECK(result != nullptr);
+  return result;
 }
 
 } // namespace
@@ -44,16 +83,26 @@ core::time_slicer port_broker::make_slicer() {
       caf::anon_send(to, Atom::value);
     });
   };
-  return {uptime_us, yield};
+  auto exact_us = [] {
+    message_clock::expire();
+    return message_uptime_us();
+  };
+  return {exact_us, yield, message_uptime_us};
 }
 
 port_broker::port_broker(caf::io::broker& self, event_loop& loop,
                          const port_config& config, port_worker worker,
-                         port_protocol& protocol)
+                         port_protocol& protocol, keyspace_host& host)
   : self_(self), loop_(loop), config_(config), worker_(std::move(worker)),
-    protocol_(protocol), memory_(worker_.budget, config.client_answer_bytes),
+    protocol_(protocol), host_(host),
+    memory_(worker_.budget, config.client_answer_bytes),
     slicer_(make_slicer<slice_atom>()), fan_out_(make_slicer<fan_out_atom>()),
-    connections_(self, config, *worker_.node, memory_, fan_out_) {
+    connections_(self, config, *worker_.node, memory_, fan_out_),
+    board_(gate_of(*worker_.node)) {
+  host.calls().to_leaders.share(
+    [&gate = board_.gate()](uint32_t keyspace, std::string_view key) {
+      gate.note_key(keyspace, key);
+    });
   factory_.emplace(socket_loop(loop_), connection_settings());
 }
 
@@ -153,14 +202,14 @@ void port_broker::welcome(accepted_client accepted) {
     return;
   socket->allow_half_close();
   auto x = socket->hdl();
-  self_.add_scribe(std::move(socket));
+  self_.add_scribe(socket);
   self_.configure_read(x, caf::io::receive_policy::at_most(max_read_bytes));
   auto session = accepted.admission ? protocol_.open_session(
                    {accepted.id, connections_.address_of(x), accepted.is_extra,
                     connections_.output_handler(x)})
                                     : nullptr;
   if (session)
-    return connections_.add(x, descriptor, std::move(session),
+    return connections_.add(std::move(socket), descriptor, std::move(session),
                             std::move(accepted.admission));
   auto text = protocol_.reject_client();
   self_.write(x, text.size(), text.data());
@@ -178,16 +227,16 @@ void port_broker::receive(const caf::io::new_data_msg& x) {
   connections_.receive(x.handle, {x.buf.data(), x.buf.size()});
   // Other clients may have sent something, too, and share the batch.
   if (!std::exchange(is_flush_scheduled_, true))
-    self_.send(&self_, go_atom::value);
+    loop_.exec_later(new flush_job{self_});
 }
 
 void port_broker::take_answers(std::vector<client_answer> answers,
                                size_t first) {
   slicer_.run([this, answers = std::move(answers), next = first]() mutable {
-    auto now = now_ms();
+    auto now_us = worker_.node->wall_us();
     while (next < answers.size()) {
-      board_.answer(std::move(answers[next++]), now);
-      if (next < answers.size() && !slicer_.has_time())
+      auto is_short = board_.answer(answers[next++], now_us);
+      if (!slicer_.has_time_after(is_short) && next < answers.size())
         return take_answers(std::move(answers), next);
     }
     recycle(answers);
@@ -206,15 +255,16 @@ void port_broker::flush() {
 void port_broker::send_requests() {
   // A quarter of the worker's limit is left to native clients.
   uint64_t limit = worker_.node->worker.counters.load_limit;
-  auto ops
-    = board_.take_ops({limit - limit / 4, memory_.request_window()}, now_ms());
+  auto& shared = host_.calls().to_leaders;
+  // The failure of a request can start further calls.
+  do {
+    shared.flush();
+    board_.submit({limit - limit / 4, memory_.request_window()},
+                  worker_.node->wall_us());
+  } while (shared.has_unsent());
+  board_.gate().send(caf::actor{&self_});
   if (board_.has_retries() && !std::exchange(is_retry_scheduled_, true))
     self_.delayed_send(&self_, resend_period, resend_atom::value);
-  if (ops.empty())
-    return;
-  auto me = caf::actor_cast<client_asker_actor>(caf::actor{&self_});
-  self_.send(caf::actor_cast<caf::actor>(worker_.gateway),
-             client_ops{me, std::move(ops)});
 }
 
 void port_broker::check_drained() {
@@ -227,15 +277,14 @@ void port_broker::check_drained() {
     drained_.deliver(true);
 }
 
-std::optional<core::reply>
-port_broker::charge_request(const keyspace_host& host, uint32_t keyspace,
-                            rate_pause* pause) {
-  const auto* ks = host.view().find_keyspace(keyspace);
+std::optional<core::reply> port_broker::charge_request(uint32_t keyspace,
+                                                       rate_pause* pause) {
+  const auto* ks = host_.view().find_keyspace(keyspace);
   if (ks == nullptr)
     return std::nullopt;
   auto until_us = quotas_.admit(*ks, pause != nullptr);
   if (!until_us)
-    return host.error_reply({errc::throttled, false, over_rate_text(*ks)});
+    return host_.error_reply({errc::throttled, false, over_rate_text(*ks)});
   if (pause != nullptr && *until_us != 0)
     pauses_us_.emplace(*until_us, pause->begin());
   return std::nullopt;
@@ -291,7 +340,7 @@ bool port_broker::sweep() {
   if (now < next_sweep_ms_)
     return false;
   next_sweep_ms_ = now + sweep_period_ms;
-  board_.expire(now - std::min(now, longest_answer_ms));
+  board_.expire(longest_answer_us, now_us);
   connections_.sweep();
   return true;
 }

@@ -28,14 +28,15 @@ struct port_worker {
 };
 
 /// Accepts clients, runs their sessions in time slices, and sends their
-/// requests to the worker's gateway in batches. The state of a protocol's actor
-/// owns one, and adds `handlers` to its own.
+/// requests to the executors in batches. The state of a protocol's actor owns
+/// one, and adds `handlers` to its own.
 class port_broker {
 public:
-  /// `self` runs on `loop`. All references outlive this object.
+  /// `self` runs on `loop`, where the worker's gateway has started. All
+  /// references outlive this object.
   port_broker(caf::io::broker& self, event_loop& loop,
               const port_config& config, port_worker worker,
-              port_protocol& protocol);
+              port_protocol& protocol, keyspace_host& host);
   port_broker(const port_broker&) = delete;
   port_broker& operator=(const port_broker&) = delete;
 
@@ -45,18 +46,17 @@ public:
   /// Call it on every tick. Applies the timeouts if a second has passed, and
   /// returns whether it has.
   bool sweep();
-  /// Sends what sessions have for their clients, and requests to the gateway.
+  /// Sends what sessions have for their clients, and their requests.
   /// Each handler of the protocol that may run commands must end with it.
   void flush();
 
   /// The request waits while the node is overloaded.
-  void ask(client_op&& op, answer_to done) {
-    board_.add(std::move(op), std::move(done), now_ms());
+  void ask(client_op&& op, answer_to&& done) {
+    board_.add(std::move(op), std::move(done), worker_.node->wall_us());
   }
   /// Implements `keyspace_host::charge_request`. An unknown keyspace fails
   /// later.
-  std::optional<core::reply> charge_request(const keyspace_host& host,
-                                            uint32_t keyspace,
+  std::optional<core::reply> charge_request(uint32_t keyspace,
                                             rate_pause* pause);
   void check_password(const authenticator_actor& authenticator, login_attempt x,
                       port_host::login_handler done);
@@ -94,6 +94,7 @@ private:
   const port_config& config_;
   port_worker worker_;
   port_protocol& protocol_;
+  keyspace_host& host_;
   std::optional<network::connection_factory> factory_;
   core::client_memory memory_;
   core::time_slicer slicer_;

@@ -39,10 +39,12 @@ std::function<void()> port_connections::output_handler(handle x) {
   };
 }
 
-void port_connections::add(handle x, int socket,
+void port_connections::add(caf::io::scribe_ptr stream, int socket,
                            std::shared_ptr<port_session> session,
                            std::shared_ptr<void> admission) {
+  auto x = stream->hdl();
   auto& c = connections_[x];
+  c.stream = std::move(stream);
   c.socket = socket;
   c.heard_ms = now_ms();
   c.admission = std::move(admission);
@@ -102,8 +104,7 @@ void port_connections::receive(handle x, std::string_view bytes) {
   auto session = i->second.session;
   i->second.heard_ms = now_ms();
   session->feed(bytes);
-  if (session->is_full())
-    set_halted(x, i->second, true);
+  set_halted(i->second, session->is_full());
 }
 
 void port_connections::transferred(const caf::io::data_transferred_msg& x) {
@@ -114,7 +115,7 @@ void port_connections::transferred(const caf::io::data_transferred_msg& x) {
   if (x.remaining > 0)
     return;
   i->second.congested = false;
-  self_.ack_writes(x.handle, false);
+  i->second.stream->ack_writes(false);
   send(x.handle, i->second);
 }
 
@@ -157,25 +158,24 @@ void port_connections::send(handle x, connection& to) {
   if (auto why = to.session->kill_reason())
     return close_killed(x, *why);
   // What the socket does not take stays in its buffer.
+  auto& buffer = to.stream->wr_buf();
   while (!to.congested && !to.session->output().empty()) {
     // A halted connection cannot start a write.
-    set_halted(x, to, false);
+    set_halted(to, false);
     auto text = to.session->output().substr(0, max_write_bytes);
-    auto& out = self_.wr_buf(x);
-    out.insert(out.end(), text.begin(), text.end());
-    self_.flush(x);
-    to.congested = !self_.wr_buf(x).empty();
+    buffer.insert(buffer.end(), text.begin(), text.end());
+    to.stream->flush();
+    to.congested = !buffer.empty();
     if (to.congested)
-      self_.ack_writes(x, true);
+      to.stream->ack_writes(true);
     to.heard_ms = now_ms();
     to.session->sent(text.size());
   }
-  if (auto& buffer = self_.wr_buf(x);
-      buffer.empty() && buffer.capacity() > core::byte_queue::kept_bytes)
+  if (buffer.empty() && buffer.capacity() > core::byte_queue::kept_bytes)
     std::vector<char>{}.swap(buffer);
   if (to.session->ends() && !is_draining_)
     return disconnect(x);
-  set_halted(x, to, to.session->is_full());
+  set_halted(to, to.session->is_full());
   send_messages(x, to);
 }
 
@@ -194,13 +194,13 @@ void port_connections::send_messages(handle x, connection& to) {
   });
 }
 
-void port_connections::set_halted(handle x, connection& c, bool halted) {
+void port_connections::set_halted(connection& c, bool halted) {
   if (std::exchange(c.halted, halted) == halted)
     return;
   if (halted)
-    self_.halt(x);
+    c.stream->halt();
   else
-    self_.trigger(x);
+    c.stream->trigger();
 }
 
 void port_connections::evict() {

@@ -7,6 +7,7 @@
 #include "covey/runtime/ports/port_protocol.hpp"
 
 #include <caf/io/broker.hpp>
+#include <caf/io/scribe.hpp>
 
 #include <set>
 #include <unordered_map>
@@ -31,7 +32,8 @@ public:
   /// For `port_session::services` of the connection `x`.
   std::function<void()> output_handler(handle x);
   /// Holds `admission` until the session has ended.
-  void add(handle x, int socket, std::shared_ptr<port_session> session,
+  void add(caf::io::scribe_ptr stream, int socket,
+           std::shared_ptr<port_session> session,
            std::shared_ptr<void> admission);
   /// Closes the oldest connection that has not logged in, and returns its
   /// admission. Null if there is none.
@@ -67,7 +69,8 @@ private:
   };
   struct connection : admitted_client {
     client_registry::registration registration;
-    /// The file descriptor, which the broker owns. A handle is not one.
+    caf::io::scribe_ptr stream;
+    /// The file descriptor, which `stream` owns. A handle is not one.
     int socket = -1;
     uint64_t heard_ms = 0;
     /// Of its entry in `pending_logins_`, if it has one.
@@ -81,13 +84,19 @@ private:
     bool awaits_fan_out = false;
   };
 
+  struct handle_hash {
+    size_t operator()(handle x) const noexcept {
+      return static_cast<size_t>(x.id());
+    }
+  };
+
   uint64_t now_ms() const {
     return node_.wall_us() / 1000;
   }
   // These two may close the connection.
   void send(handle x, connection& to);
   void send_messages(handle x, connection& to);
-  void set_halted(handle x, connection& c, bool halted);
+  static void set_halted(connection& c, bool halted);
   /// Disconnects the largest clients while the memory budget is exhausted.
   void evict();
   /// Closes a connection for the memory it holds.
@@ -107,7 +116,7 @@ private:
   const node_context& node_;
   const core::client_memory& memory_;
   core::time_slicer& fan_out_;
-  std::unordered_map<handle, connection> connections_;
+  std::unordered_map<handle, connection, handle_hash> connections_;
   std::vector<handle> dirty_;
   std::vector<admitted_client> leaving_;
   /// The oldest first. Some may have logged in since they were added.

@@ -28,7 +28,7 @@ caf::behavior redis_gateway_state::start(
   port_protocol& protocol = *this;
   broker_.emplace(*actor, *actor->loop(), *settings,
                   port_worker{with.node, with.gateway, shared().client_buffers},
-                  protocol);
+                  protocol, *this);
   mail_.emplace(*this, worker.index, worker.count());
   scripts_.emplace(shared());
   pubsub_.emplace(*this, shared(), worker.index, [this] {
@@ -221,6 +221,9 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
 caf::behavior redis_gateway(redis_gateway_state::pointer self,
                             const std::shared_ptr<redis_gateway_config>& config,
                             const redis_worker& with) {
+  // The gateway has exited already, so the supervisor restarts both.
+  if (with.node->worker.gate.expired())
+    return {};
   return self->state.start(self, config, with);
 }
 

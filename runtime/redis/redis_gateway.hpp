@@ -48,7 +48,7 @@ public:
   }
   std::optional<core::reply> charge_request(uint32_t keyspace,
                                             rate_pause* pause) override {
-    return broker_->charge_request(*this, keyspace, pause);
+    return broker_->charge_request(keyspace, pause);
   }
   redis::command_slots& slots() override {
     return slots_;

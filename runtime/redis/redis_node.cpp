@@ -25,7 +25,7 @@ void redis_node::end_request(size_t database, const ended_request& x) {
     return covey::end_request(*node_, nullptr, x);
   auto& worker = node_->worker;
   const auto& keyspace = config_->databases[database];
-  auto id = core::keyspace_id(keyspace);
+  auto id = keyspace_id_of(database);
   covey::end_request(*node_,
                      &config_->latencies[worker.index]->of(id, keyspace), x);
   // Other policies count at the coordinator.

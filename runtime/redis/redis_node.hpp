@@ -66,7 +66,11 @@ public:
     return ttl_start_us(*node_) / 1000;
   }
   uint64_t now_us() const override {
-    return uptime_us();
+    return message_uptime_us();
+  }
+  uint64_t exact_us() const override {
+    message_clock::expire();
+    return message_uptime_us();
   }
   uint64_t random() override {
     return random_();

@@ -157,14 +157,6 @@ cluster_view::find_keyspace(std::string_view name) const {
   return nullptr;
 }
 
-const placed_keyspace* cluster_view::find_keyspace(uint32_t id) const {
-  for (const auto* all : {&keyspaces_, &caches_})
-    for (const auto& x : *all)
-      if (x.id == id)
-        return &x;
-  return nullptr;
-}
-
 std::string why_not_follows(const epoch& before, const epoch& next) {
   if (!continues(before, next))
     return "the epoch is not a later epoch of this cluster with the same "

@@ -85,7 +85,15 @@ public:
   }
   /// Null if there is none. Both are valid as long as the view.
   const placed_keyspace* find_keyspace(std::string_view name) const;
-  const placed_keyspace* find_keyspace(uint32_t id) const;
+  const placed_keyspace* find_keyspace(uint32_t id) const {
+    for (const auto& x : keyspaces_)
+      if (x.id == id)
+        return &x;
+    for (const auto& x : caches_)
+      if (x.id == id)
+        return &x;
+    return nullptr;
+  }
   /// The keyspaces whose data is on disk: all but the caches.
   const std::vector<placed_keyspace>& keyspaces() const {
     return keyspaces_;

@@ -34,7 +34,7 @@ CAF_TEST(each limit names its setting and lifts on release) {
   auto check = [this](const std::string& expected) {
     admission control{std::exchange(config, {}), node};
     client_session session;
-    auto held = control.reserve(put, &session);
+    auto held = control.reserve(put, &session, now_us);
     CAF_CHECK_EQUAL(exceeded_setting(control, put, &session), expected);
     control.release(held, {}, &session, now_us);
     CAF_CHECK_EQUAL(exceeded_setting(control, put, &session), "");
@@ -52,9 +52,10 @@ CAF_TEST(large responses limit concurrent reads but allow writes) {
   admission control{config, node};
   client_answer large;
   large.charge = {nullptr, 16'000};
-  control.release(control.reserve(get, nullptr), large, nullptr, now_us);
+  control.release(control.reserve(get, nullptr, now_us), large, nullptr,
+                  now_us);
   CAF_CHECK_EQUAL(exceeded_setting(control, get, nullptr), "");
-  control.reserve(get, nullptr);
+  control.reserve(get, nullptr, now_us);
   CAF_CHECK_EQUAL(exceeded_setting(control, get, nullptr), "limits.answers-mb");
   CAF_CHECK_EQUAL(exceeded_setting(control, put, nullptr), "");
 }
@@ -62,12 +63,12 @@ CAF_TEST(large responses limit concurrent reads but allow writes) {
 CAF_TEST(invalid requests keep their error during shutdown) {
   admission control{config, node};
   std::string text;
-  CAF_CHECK_EQUAL(control.validate(put, *view, "default", text), errc::none);
+  const auto& ks = *view->find_keyspace("default");
+  CAF_CHECK_EQUAL(control.validate(put, ks, now_us, text), errc::none);
   control.close();
-  CAF_CHECK_EQUAL(control.validate(put, *view, "default", text),
-                  errc::shutting_down);
-  CAF_CHECK_EQUAL(control.validate(put, *view, "missing", text),
-                  errc::unknown_keyspace);
+  CAF_CHECK_EQUAL(control.validate(put, ks, now_us, text), errc::shutting_down);
+  put.key = "";
+  CAF_CHECK_EQUAL(control.validate(put, ks, now_us, text), errc::empty_key);
 }
 
 CAF_TEST(cluster changes get the default and maximum timeouts) {

@@ -130,6 +130,8 @@ CAF_TEST(each command is allowed to exactly the expected users) {
     if (rules.empty())
       CAF_ERROR("no rule for " << std::string{spec.name});
     for (const auto& rule : rules) {
+      // Sessions do not audit calls with one key.
+      CAF_CHECK(spec.keys.first == 0 || !rule.is_administrative());
       std::set<std::string> allowed;
       for (const auto& user : words_of(groups.front().users))
         if (is_allowed(user, line_of(spec, rule)))

@@ -195,6 +195,7 @@ public:
   uint64_t last_client = 0;
   bool is_fan_out_busy = false;
   bool is_cut_off = false;
+  bool responds_plainly = true;
   std::map<uint32_t, redis::partition_roles> known_roles;
   /// How far the slicer's clock advances each time it is read.
   uint64_t slicer_step_us = 0;
@@ -247,6 +248,12 @@ private:
         if (stored.value)
           answer.entries.push_back({key, {*stored.value}, {}, {}});
       answer.next_slot = core::slot_count;
+    } else if (const auto* get = op.find<client_get>();
+               get != nullptr && get->accepts_plain && responds_plainly
+               && state.value) {
+      answer.is_plain = true;
+      answer.reply = *state.value;
+      answer.plain_expires_at_ms = state.expires_at_ms;
     } else if (state.value) {
       answer.values = {*state.value};
       answer.expires_at_ms = {state.expires_at_ms};

@@ -5,8 +5,10 @@
 #include "covey/core/base/flat_set.hpp"
 #include "covey/core/base/flat_table.hpp"
 #include "covey/core/base/inline_bytes.hpp"
+#include "covey/core/base/linked_queue.hpp"
 #include "covey/core/base/ring_queue.hpp"
 #include "covey/core/base/shared_bytes.hpp"
+#include "covey/core/base/slot_pool.hpp"
 #include "covey/core/flow/byte_queue.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
@@ -124,6 +126,49 @@ CAF_TEST(a byte queue keeps the borrowed bytes that were not consumed) {
   CAF_CHECK_EQUAL(std::string{queue.view()}, "efghijkl");
 }
 
+CAF_TEST(a pool finds a slot only until its release) {
+  using pool_type = slot_pool<pool_slot>;
+  pool_type pool;
+  for (int round = 0; round < 3; ++round) {
+    std::vector<uint64_t> ids(pool_type::max_spare + 10);
+    for (auto& id : ids)
+      id = pool.take().id;
+    size_t found = 0;
+    for (auto id : ids) {
+      pool.release(*pool.find(id));
+      auto& next = pool.take();
+      found += pool.find(id) != nullptr ? 1 : 0;
+      pool.release(next);
+    }
+    pool.each([&found](const pool_slot&) {
+      ++found;
+    });
+    CAF_CHECK_EQUAL(found, 0u);
+    CAF_CHECK(pool.find(0) == nullptr);
+  }
+}
+
+CAF_TEST(a linked queue puts another one in front) {
+  struct letter {
+    char name;
+    letter* next = nullptr;
+  };
+  for (size_t split = 0; split <= 3; ++split) {
+    letter all[] = {{'a'}, {'b'}, {'c'}, {'d'}};
+    linked_queue<letter> front;
+    linked_queue<letter> queue;
+    for (size_t i = 0; i < 3; ++i)
+      (i < split ? front : queue).push_back(all[i]);
+    queue.prepend(front);
+    queue.push_back(all[3]);
+    std::string order;
+    while (!queue.empty())
+      order += queue.pop_front().name;
+    CAF_CHECK_EQUAL(order, "abcd");
+    CAF_CHECK(front.empty());
+  }
+}
+
 CAF_TEST(reused strings never appear in a parsed command) {
   using covey::core::resp_parser;
   std::string_view commands[]
@@ -131,7 +176,7 @@ CAF_TEST(reused strings never appear in a parsed command) {
   for (auto command : commands)
     for (size_t split = 0; split < command.size(); ++split) {
       resp_parser parser{resp_parser::limits{}};
-      parser.reuse({"restore", "old key", "0", "old value"});
+      parser.arguments = {"restore", "old key", "0", "old value"};
       auto first = command.substr(0, split);
       CAF_CHECK(parser.next(first) == resp_parser::outcome::more);
       auto rest = command.substr(split - first.size());

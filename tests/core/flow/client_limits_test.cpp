@@ -10,6 +10,9 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <map>
+#include <random>
+
 namespace client_limits_test {
 
 using namespace covey::core;
@@ -17,49 +20,125 @@ using ids = std::vector<uint64_t>;
 
 constexpr uint64_t mb = 1 << 20;
 
-ids admitted(request_queue& queue, request_queue::window room,
-             uint64_t now_ms = 0) {
-  ids result;
-  while (auto id = queue.next(room, now_ms))
-    result.push_back(*id);
-  return result;
-}
+/// A queue whose requests have numbers.
+struct numbered_queue {
+  void add(uint64_t id, uint64_t lane, std::optional<uint64_t> bytes = 10) {
+    queue.add(requests.at(id), lane, bytes);
+  }
+  ids admit(request_queue::window room, uint64_t now_ms = 0) {
+    ids result;
+    while (const auto* x = queue.next(room, now_ms))
+      result.push_back(static_cast<uint64_t>(x - requests.data()));
+    return result;
+  }
+
+  std::vector<request_queue::request> requests{4000};
+  request_queue queue;
+};
 
 CAF_TEST(a hot key leaves room for other keys) {
-  request_queue queue;
+  numbered_queue x;
   for (uint64_t id = 0; id < 3000; ++id)
-    queue.add(id, 1, 10);
-  queue.add(3000, 2, 10);
-  auto sent = admitted(queue, {192, mb});
-  CAF_REQUIRE_EQUAL(sent.size(), request_queue::max_per_lane + 1);
-  CAF_CHECK_EQUAL(sent.back(), 3000u);
-  queue.remove(0);
-  CAF_CHECK(admitted(queue, {192, mb}) == ids{request_queue::max_per_lane});
+    x.add(id, 1);
+  x.add(3000, 2);
+  // This lane has the bucket of the hot one.
+  x.add(3001, 1 + (1 << 20));
+  auto sent = x.admit({192, mb});
+  CAF_REQUIRE_EQUAL(sent.size(), request_queue::max_per_lane + 2);
+  CAF_CHECK_EQUAL(sent.back(), 3001u);
+  x.queue.remove(x.requests[0]);
+  CAF_CHECK(x.admit({192, mb}) == ids{request_queue::max_per_lane});
+}
+
+CAF_TEST(lanes keep their order and their limit) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    std::mt19937_64 random{seed};
+    numbered_queue x;
+    auto lane_of = [](uint64_t id) {
+      return id % 3 << 20;
+    };
+    ids in_flight;
+    std::map<uint64_t, size_t> active;
+    std::map<uint64_t, uint64_t> next_in_lane;
+    uint64_t added = 0;
+    size_t ended = 0;
+    do {
+      for (auto n = random() % 5; n > 0 && added < x.requests.size();
+           --n, ++added)
+        x.add(added, lane_of(added));
+      for (auto id : x.admit({SIZE_MAX, mb})) {
+        in_flight.push_back(id);
+        CAF_REQUIRE(++active[lane_of(id)] <= request_queue::max_per_lane);
+        CAF_REQUIRE(next_in_lane[lane_of(id)]++ == id / 3);
+      }
+      if (in_flight.empty())
+        continue;
+      std::swap(in_flight[random() % in_flight.size()], in_flight.back());
+      x.queue.remove(x.requests[in_flight.back()]);
+      --active[lane_of(in_flight.back())];
+      in_flight.pop_back();
+      ++ended;
+    } while (ended < x.requests.size());
+  }
 }
 
 CAF_TEST(reads wait while recent reads were large) {
-  request_queue queue;
+  numbered_queue x;
   for (uint64_t id = 0; id < 100; ++id) {
-    queue.observe_read(2 * mb);
-    queue.add(id, id, std::nullopt);
+    x.queue.observe_read(2 * mb);
+    x.add(id, id, std::nullopt);
   }
-  CAF_CHECK(admitted(queue, {1000, mb}) == ids{0});
+  CAF_CHECK(x.admit({1000, mb}) == ids{0});
   for (int i = 0; i < 200; ++i)
-    queue.observe_read(100);
-  CAF_CHECK_EQUAL(admitted(queue, {1000, mb}).size(), 99u);
+    x.queue.observe_read(100);
+  CAF_CHECK_EQUAL(x.admit({1000, mb}).size(), 99u);
 }
 
 CAF_TEST(a refused request keeps its place until its deadline) {
-  request_queue queue;
-  queue.add(1, 1, 10);
-  queue.add(2, 2, 10);
-  CAF_CHECK(admitted(queue, {1, mb}) == ids{1});
-  CAF_CHECK(queue.retry(1, 0, 100));
-  CAF_CHECK(admitted(queue, {1, mb}).empty());
-  CAF_CHECK(admitted(queue, {1, mb}, 50) == ids{1});
-  CAF_CHECK(!queue.retry(1, 100, 100));
-  queue.remove(1);
-  CAF_CHECK(admitted(queue, {1, mb}, 100) == ids{2});
+  numbered_queue x;
+  x.add(1, 1);
+  x.add(2, 2);
+  CAF_CHECK(x.admit({1, mb}) == ids{1});
+  CAF_CHECK(x.queue.retry(x.requests[1], 1, 0, 100));
+  CAF_CHECK(x.admit({1, mb}).empty());
+  CAF_CHECK(x.admit({1, mb}, 50) == ids{1});
+  CAF_CHECK(!x.queue.retry(x.requests[1], 1, 100, 100));
+  x.queue.remove(x.requests[1]);
+  CAF_CHECK(x.admit({1, mb}, 100) == ids{2});
+}
+
+CAF_TEST(short steps rarely read the clock and still end their slice) {
+  uint64_t readings = 0;
+  uint64_t steps = 0;
+  time_slicer slicer{[&] {
+                       ++readings;
+                       return steps;
+                     },
+                     [] {}};
+  slicer.run([&] {
+    while (slicer.has_time_after(true))
+      ++steps;
+  });
+  CAF_CHECK_LESS(steps, time_slicer::slice_us + 100);
+  CAF_CHECK_LESS(readings, steps / 16);
+}
+
+CAF_TEST(tasks of one short step use up a slice without a clock) {
+  uint64_t readings = 0;
+  uint64_t tasks = 0;
+  time_slicer slicer{[&readings] {
+                       return readings++;
+                     },
+                     [] {},
+                     [] {
+                       return uint64_t{0};
+                     }};
+  for (; slicer.has_time() && tasks <= time_slicer::slice_us; ++tasks)
+    slicer.run([&slicer] {
+      slicer.has_time_after(true);
+    });
+  CAF_CHECK_EQUAL(tasks, time_slicer::slice_us);
+  CAF_CHECK_EQUAL(readings, 0u);
 }
 
 CAF_TEST(long tasks take turns and yield to the event loop) {

@@ -1,0 +1,115 @@
+#include "covey/actors/ports/leader_requests.hpp"
+
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// Of the calls in one request, unless a single one is larger.
+constexpr size_t max_pipeline_request_bytes = 1 << 20;
+/// Of a request that several connections share.
+constexpr size_t max_shared_request_bytes = 64 << 10;
+constexpr size_t max_shared_calls = 256;
+
+/// Calls `f(call)` for the calls that the lanes send, in order.
+template <class F>
+void for_each_sent_call(const call_lane* lane, F f) {
+  for (; lane != nullptr; lane = lane->next) {
+    auto* x = lane->calls.first();
+    for (size_t i = 0; i < lane->sent; ++i, x = x->next)
+      f(*x);
+  }
+}
+
+void on_leader_response(keyspace_host& host, call_lane& first,
+                        client_answer& response) {
+  if (response.values.empty())
+    return call_pipeline::complete(host, first, response);
+  auto events = take_events(response);
+  host.deliver_events(
+    first.calls.first()->scope.keyspace, std::move(events),
+    [&host, &first, response = std::move(response)]() mutable {
+      call_pipeline::complete(host, first, response);
+    });
+}
+
+} // namespace
+
+void leader_requests::add(call_lane& from, bool may_share) {
+  const auto& first = *from.calls.first();
+  request own;
+  own.lanes.push_back(from);
+  for (const auto* x = &first; x != nullptr; x = x->next) {
+    for (const auto& argument : x->arguments)
+      own.bytes += argument.size() + 1;
+    if (x != &first && own.bytes > max_pipeline_request_bytes)
+      break;
+    ++own.calls;
+    own.writes = own.writes || x->writes();
+    own.may_be_stale = own.may_be_stale && x->may_be_stale;
+    may_share = may_share && x->access == first.access;
+  }
+  from.sent = own.calls;
+  if (!may_share || !count_key_ || own.bytes > max_shared_request_bytes
+      || (first.access != call_access::gets
+          && first.access != call_access::sets))
+    return send(own);
+  const auto* ks = host_.view().find_keyspace(first.scope.keyspace);
+  if (ks == nullptr || ks->layout.may_split || ks->layout.has_transactions)
+    return send(own);
+  own.group = uint64_t{ks->id} << 32 | from.target << 2 | (own.writes ? 2 : 0)
+              | (own.may_be_stale ? 1 : 0);
+  join(own);
+}
+
+void leader_requests::join(const request& own) {
+  const auto* position = positions_.find(own.group);
+  if (position == nullptr) {
+    positions_[own.group] = open_.size();
+    return open_.push_back(own);
+  }
+  auto& shared = open_[*position];
+  if (shared.calls + own.calls > max_shared_calls
+      || shared.bytes + own.bytes > max_shared_request_bytes)
+    return send(std::exchange(shared, own));
+  auto& lane = *own.lanes.first();
+  const auto& call = *lane.calls.first();
+  count_key_(call.scope.keyspace, call.key);
+  shared.lanes.push_back(lane);
+  shared.calls += own.calls;
+  shared.bytes += own.bytes;
+}
+
+void leader_requests::flush() {
+  for (const auto& x : open_) {
+    positions_.erase(x.group);
+    send(x);
+  }
+  open_.clear();
+}
+
+void leader_requests::send(const request& x) {
+  auto& lane = *x.lanes.first();
+  auto& lines = std::get<core::command_list>(operation_).commands;
+  lines.resize(x.calls);
+  auto swap_arguments = [&] {
+    for_each_sent_call(&lane,
+                       [line = lines.data()](pending_call& call) mutable {
+                         call.arguments.swap(*line++);
+                       });
+  };
+  swap_arguments();
+  core::append_operation(operation_, buffer_);
+  // The leader may stop early, and the rest must then be sent again.
+  swap_arguments();
+  const auto& first = *lane.calls.first();
+  auto op = first.scope.at_leader(
+    first.key, {core::shared_bytes::take(buffer_), first.slot}, x.writes);
+  op.may_be_stale = x.may_be_stale;
+  host_.ask(std::move(op), [&host = host_, &lane](client_answer& response) {
+    on_leader_response(host, lane, response);
+  });
+}
+
+} // namespace covey

@@ -1,0 +1,63 @@
+// Turns the lanes of one worker's connections into requests for the leaders of
+// partitions.
+
+#pragma once
+
+#include "covey/actors/ports/call_pipeline.hpp"
+#include "covey/core/linearizable/operation.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace covey {
+
+/// A request is a pipeline, whose calls run and fail one by one. Lanes that
+/// have only `gets`, or only `sets`, share one with other connections. Other
+/// calls can make the rest of a pipeline wait, and so can any call in a
+/// keyspace with splits or transactions.
+class leader_requests {
+public:
+  using key_counter = std::function<void(uint32_t, std::string_view)>;
+
+  explicit leader_requests(keyspace_host& host) : host_(host) {}
+
+  /// From now on lanes share requests, and the caller must call `flush`.
+  /// `count_key` gets the keyspace and key of each lane that joins a request.
+  void share(key_counter count_key) {
+    count_key_ = std::move(count_key);
+  }
+  /// Sends as many of the lane's calls as fit into a request.
+  void add(call_lane& from, bool may_share);
+  /// Sends the shared requests.
+  void flush();
+  bool has_unsent() const {
+    return !open_.empty();
+  }
+
+private:
+  struct request {
+    core::linked_queue<call_lane> lanes;
+    size_t calls = 0;
+    size_t bytes = 0;
+    bool writes = false;
+    bool may_be_stale = true;
+    /// Its key in `positions_`.
+    uint64_t group = 0;
+  };
+
+  /// Adds a request of one lane to the open request of its group.
+  void join(const request& own);
+  void send(const request& x);
+
+  keyspace_host& host_;
+  /// Empty while lanes do not share.
+  key_counter count_key_;
+  std::vector<request> open_;
+  core::flat_table<size_t> positions_;
+  // Reused to avoid allocations.
+  core::operation operation_;
+  std::string buffer_;
+};
+
+} // namespace covey

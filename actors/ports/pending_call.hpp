@@ -1,0 +1,61 @@
+// A procedure call of a port, from its start to its reply.
+
+#pragma once
+
+#include "covey/actors/node/keyspace_scope.hpp"
+#include "covey/core/values/procedure_table.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace covey {
+
+/// What a call does with its key. A leaderless keyspace needs a
+/// read-modify-write only for the last two.
+enum class call_access : uint8_t {
+  /// Replies with the value, if that is a string.
+  gets,
+  reads,
+  /// Stores the argument after the key as a string, and replies OK.
+  sets,
+  /// Neither the new value nor the reply depends on the old value.
+  overwrites,
+  /// May share a request with other updates of the key, its first argument.
+  updates,
+  updates_alone,
+};
+
+/// The caller owns it, and keeps it in place until `finish` or
+/// `finish_with_text` is called, or the port stops.
+struct pending_call {
+  virtual ~pending_call() = default;
+
+  virtual void finish(core::reply&& x) = 0;
+  /// The same for a bulk string or a status. `text` is valid during the call.
+  virtual void finish_with_text(core::reply::kind what, std::string_view text) {
+    finish({what, 0, std::string{text}, {}});
+  }
+  /// `arguments` stays as it is, unless this is called first.
+  virtual void before_change() {}
+
+  bool writes() const {
+    return access > call_access::reads;
+  }
+
+  const core::procedure* procedure = nullptr;
+  core::argument_list arguments;
+  /// The first key, or empty. The others are in the same slot.
+  std::string_view key;
+  call_access access = call_access::reads;
+  /// A read that a nearby replica of a linearizable keyspace may serve.
+  bool may_be_stale = false;
+
+  // The keyspace client sets the rest.
+  bool has_leader = false;
+  /// In a linearizable keyspace that is not ordered.
+  uint16_t slot = 0;
+  keyspace_scope scope;
+  pending_call* next = nullptr;
+};
+
+} // namespace covey
