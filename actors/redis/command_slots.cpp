@@ -58,6 +58,9 @@ void running_command::end(const core::reply& x,
   // Any other command may have worked for long in the current handler.
   auto has_run_elsewhere = is_call && (has_leader || text);
   auto now_us = has_run_elsewhere ? host.now_us() : host.exact_us();
+  // A small value can give a large reply, as with SRANDMEMBER.
+  if (!has_run_elsewhere && is_call && access == call_access::reads)
+    host.slicer().note_long_step();
   count_outcome(host, started, result, now_us);
   auto owner = session.lock();
   if (!owner)

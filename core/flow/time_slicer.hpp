@@ -32,11 +32,15 @@ public:
   /// The same after a step of a task. Of the steps that take only about a
   /// microsecond, few read the clock.
   bool has_time_after(bool is_short_step) {
-    constexpr uint32_t steps_per_reading = 32;
     if (is_short_step && ++short_steps_ < steps_per_reading)
       return true;
     short_steps_ = 0;
     return has_time();
+  }
+  /// The current step of a task may take long, even if it was to be short.
+  void note_long_step() {
+    if (running_)
+      short_steps_ = steps_per_reading;
   }
 
   /// May be called from within a task.
@@ -63,14 +67,17 @@ public:
   }
 
 private:
+  static constexpr uint32_t steps_per_reading = 32;
+
   template <class Task>
   void measure(Task& task) {
     running_ = true;
     started_us_ = recent_us_();
     task();
     // Short steps since the last reading count as a microsecond each.
-    auto ended_us = estimates_ && short_steps_ > 0 ? recent_us_() + short_steps_
-                                                   : now_us_();
+    auto ended_short = short_steps_ > 0 && short_steps_ < steps_per_reading;
+    auto ended_us
+      = estimates_ && ended_short ? recent_us_() + short_steps_ : now_us_();
     used_us_ += ended_us - started_us_;
     short_steps_ = 0;
     running_ = false;

@@ -123,6 +123,23 @@ CAF_TEST(short steps rarely read the clock and still end their slice) {
   CAF_CHECK_LESS(readings, steps / 16);
 }
 
+CAF_TEST(a short step that turns out to be long ends its slice) {
+  uint64_t now_us = 0;
+  uint64_t steps = 0;
+  time_slicer slicer{[&now_us] {
+                       return now_us;
+                     },
+                     [] {}};
+  slicer.run([&] {
+    do {
+      ++steps;
+      now_us += time_slicer::slice_us;
+      slicer.note_long_step();
+    } while (slicer.has_time_after(true));
+  });
+  CAF_CHECK_EQUAL(steps, 1u);
+}
+
 CAF_TEST(tasks of one short step use up a slice without a clock) {
   uint64_t readings = 0;
   uint64_t tasks = 0;
