@@ -112,7 +112,7 @@ caf::message_handler port_broker::handlers() {
       receive(x);
     },
     [this](client_answers& x) {
-      take_answers(std::move(x.answers), 0);
+      take_answers(std::move(x.answers), 0, worker_.node->wall_us());
       flush();
     },
     [this](go_atom) {
@@ -230,17 +230,17 @@ void port_broker::receive(const caf::io::new_data_msg& x) {
     loop_.exec_later(new flush_job{self_});
 }
 
-void port_broker::take_answers(std::vector<client_answer> answers,
-                               size_t first) {
-  slicer_.run([this, answers = std::move(answers), next = first]() mutable {
-    auto now_us = worker_.node->wall_us();
-    while (next < answers.size()) {
-      auto is_short = board_.answer(answers[next++], now_us);
-      if (!slicer_.has_time_after(is_short) && next < answers.size())
-        return take_answers(std::move(answers), next);
-    }
-    recycle(answers);
-  });
+void port_broker::take_answers(std::vector<client_answer> answers, size_t first,
+                               uint64_t arrived_us) {
+  slicer_.run(
+    [this, answers = std::move(answers), next = first, arrived_us]() mutable {
+      while (next < answers.size()) {
+        auto is_short = board_.answer(answers[next++], arrived_us);
+        if (!slicer_.has_time_after(is_short) && next < answers.size())
+          return take_answers(std::move(answers), next, arrived_us);
+      }
+      recycle(answers);
+    });
 }
 
 void port_broker::flush() {

@@ -85,7 +85,9 @@ private:
   network::middleman_config connection_settings();
   void welcome(accepted_client accepted);
   void receive(const caf::io::new_data_msg& x);
-  void take_answers(std::vector<client_answer> answers, size_t first);
+  /// The wait for a time slice after `arrived_us` makes no response late.
+  void take_answers(std::vector<client_answer> answers, size_t first,
+                    uint64_t arrived_us);
   void send_requests();
   void check_drained();
 
