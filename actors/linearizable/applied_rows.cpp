@@ -47,12 +47,14 @@ void applied_rows::discard(uint32_t space) {
   constexpr auto log = storage::partition_log_table;
   ledger_.remove(space);
   usage_.forget(space);
-  // The row that marks the space as garbage goes last.
   garbage_.insert(
     garbage_.end(),
     {rows_with_prefix(log, tagged(entry_tag, space)),
-     rows_with_prefix(storage::partition_rows_table, row(space, {}, key_)),
-     rows_with_prefix(log, tagged(garbage_tag, space))});
+     rows_with_prefix(storage::partition_rows_table, row(space, {}, key_))});
+  // The row that marks the space as garbage goes last. A crash during a
+  // write-out can undo its deletes, and so bring back rows of the space.
+  auto& ranges = buffer_.frozen() ? garbage_marks_ : garbage_;
+  ranges.push_back(rows_with_prefix(log, tagged(garbage_tag, space)));
 }
 
 void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
@@ -117,6 +119,8 @@ std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   if (step.rows || !buffer_.frozen())
     return {};
   buffer_.release_frozen();
+  garbage_.insert(garbage_.end(), garbage_marks_.begin(), garbage_marks_.end());
+  garbage_marks_.clear();
   return ledger_.finish_write_out();
 }
 

@@ -98,6 +98,8 @@ private:
   std::vector<storage::key_range> garbage_;
   /// Which of the two the running step has taken; null if neither.
   std::vector<storage::key_range>* deleting_ = nullptr;
+  /// These join `garbage_` once the running write-out is durable.
+  std::vector<storage::key_range> garbage_marks_;
   std::string key_;
 };
 

@@ -321,6 +321,28 @@ CAF_TEST(a replica that is removed during a write out leaves nothing) {
   }
 }
 
+CAF_TEST(a space stays marked as garbage until a running write out has ended) {
+  applied_rows rows{applied_rows_options{}};
+  rows.ledger().reset(1, 0);
+  rows.ledger().applied(1, 1);
+  // Returns the number of ranges that the step deletes.
+  auto run_step = [&rows](bool ends_write_out) {
+    rows.tick(0, true);
+    auto step = rows.next_step();
+    CAF_REQUIRE(step != nullptr);
+    auto ranges = std::exchange(step->doomed, {}).size();
+    if (ends_write_out)
+      step->rows.reset();
+    rows.finish(*step);
+    return ranges;
+  };
+  CAF_CHECK_EQUAL(run_step(false), 0U);
+  rows.discard(1);
+  CAF_CHECK_EQUAL(run_step(false), 2U);
+  CAF_CHECK_EQUAL(run_step(true), 0U);
+  CAF_CHECK_EQUAL(run_step(true), 1U);
+}
+
 CAF_TEST(a node that stops leaves its rows as the last release expects them) {
   replica x{12};
   for (int i = 0; i < steps; ++i)
