@@ -24,6 +24,8 @@ std::vector<packed_row> take_next_rows(upkeep_step& x) {
     bytes += row.size();
     result.push_back(row);
   }
+  if (!result.empty())
+    x.cursor.assign(result.back().key).push_back('\0');
   x.rows.reset();
   return result;
 }
@@ -116,11 +118,13 @@ void upkeep_step::run(session& tables, upkeep_fence& fence) {
     outcome = delete_next_rows(next, tables);
   // An event loop that closes the fence must not wait for the flush.
   lock.unlock();
-  if (outcome == status::ok && skips_log && !next.rows)
-    outcome = tables.save_unlogged_rows();
   if (outcome != status::ok)
     return;
-  next.outcome = status::ok;
+  next.outcome
+    = skips_log && !next.rows ? tables.save_unlogged_rows() : status::ok;
+  // The cursor is past the last row, so a repetition only waits for the flush.
+  if (next.outcome != status::ok)
+    next.rows = rows;
   *this = std::move(next);
 }
 

@@ -51,7 +51,7 @@ struct upkeep_step {
   /// Compaction lags, so the next step should not follow at once.
   bool should_pause = false;
 
-  /// After a failure, only `outcome` has changed, and the step can be repeated.
+  /// After a failure, the step can be repeated.
   void run(session& tables, upkeep_fence& fence);
 };
 

@@ -4,6 +4,7 @@
 #define CAF_SUITE storage.row_runs
 
 #include "covey/core/runs/empty_ranges.hpp"
+#include "covey/storage/partitions/upkeep_step.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
@@ -189,6 +190,29 @@ CAF_TEST(unlogged rows last once they are saved and hide no logged ones) {
     open();
     CAF_CHECK(has_all_rows());
   }
+}
+
+CAF_TEST(a write out whose flush fails does not write its rows again) {
+  convert();
+  options.compacts = false;
+  options.memtable_kb = 16 << 10;
+  open();
+  auto applied = std::make_shared<memtable>(1 << 20);
+  applied->write({"large", std::string(600 << 10, 'v'), false});
+  applied->commit();
+  upkeep_step step;
+  step.rows = applied;
+  step.cache = std::make_shared<shared_row_cache>(1024);
+  step.is_wanted = [](std::string_view) {
+    return true;
+  };
+  step.max_rows = 10;
+  upkeep_fence fence;
+  step.run(*writer, fence);
+  auto before = figure("memtable_bytes");
+  step.run(*writer, fence);
+  CAF_CHECK(step.outcome == status::failed && step.rows == applied);
+  CAF_CHECK_EQUAL(figure("memtable_bytes"), before);
 }
 
 CAF_TEST(a queue that is emptied before a flush leaves no markers) {
