@@ -480,6 +480,8 @@ void node::stop() {
   x.context.reset();
   x.sys.reset();
   // Every actor that held a session of the engine is gone by now.
+  note_older_format(x.directory->engine(), x.config, x.seed_hash(),
+                    *x.first_epoch);
   auto end_ms = steady_ms() + max_write_out_ms;
   auto has_time = [end_ms] {
     return steady_ms() < end_ms;

@@ -81,6 +81,16 @@ void note_epoch(const node_config& config, uint64_t seed_hash,
                  error.text);
 }
 
+void note_older_format(storage::engine& engine, const node_config& config,
+                       uint64_t seed_hash, const core::epoch& noted) {
+  storage::failure ignored;
+  auto stored = stored_epoch(engine, config, ignored);
+  if (!stored || core::format_of(*stored) >= core::format_of(noted))
+    return;
+  engine.sync();
+  note_epoch(config, seed_hash, *stored);
+}
+
 bool is_replaced(const core::epoch& epoch, const core::member& me) {
   auto heir = epoch.find_member(me.name);
   return heir && epoch.members[*heir].id != me.id

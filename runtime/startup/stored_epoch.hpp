@@ -28,6 +28,11 @@ core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,
 void note_epoch(const node_config& config, uint64_t seed_hash,
                 const core::epoch& epoch);
 
+/// For a node that stops. If the stored epoch has an older format than `noted`,
+/// notes it instead, so that an older release can read the member file.
+void note_older_format(storage::engine& engine, const node_config& config,
+                       uint64_t seed_hash, const core::epoch& noted);
+
 /// Whether another member of `epoch` has the name and the address of `me`: the
 /// same node in a later life, of which this one's data is an old copy.
 bool is_replaced(const core::epoch& epoch, const core::member& me);

@@ -1,20 +1,36 @@
 """A keyspace from before stale reads keeps its strong reads until its operator opts in."""
 
 from tests.harness import releases, skips
-from tests.harness.cluster import ProcessTest, wait_until
+from tests.harness.any_version import ClusterOfAnyVersion
+from tests.harness.cluster import Cluster, ProcessTest, wait_until
 from tests.harness.regions import CENTRES, EVERYWHERE, WAIT_SECONDS, RegionCluster
 
 LAST_WITHOUT_STALE_READS = "19a2068"
 
 
 class UpgradeTest(ProcessTest):
-    def test_an_existing_keyspace_stays_strong_until_it_opts_in(self) -> None:
-        cluster = RegionCluster(CENTRES, {"default": EVERYWHERE})
+    def install_release(self, cluster: Cluster) -> None:
         self.own(cluster)
         try:
             releases.install(LAST_WITHOUT_STALE_READS, cluster.home / "release")
         except releases.NotInHistory as missing:
             self.skipTest(str(missing))
+
+    def test_a_node_that_has_started_with_stale_reads_rolls_back(self) -> None:
+        cluster = ClusterOfAnyVersion(1, {"default": {"policy": "linearizable"}})
+        self.install_release(cluster)
+        cluster.start()
+        self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "5s"))
+        cluster.terminate_all()
+        cluster.start()
+        self.done(cluster.covey("balance", "end"))
+        cluster.terminate_all()
+        cluster["n1"].program = str(cluster.home / "release/coveyd")
+        cluster.start()
+
+    def test_an_existing_keyspace_stays_strong_until_it_opts_in(self) -> None:
+        cluster = RegionCluster(CENTRES, {"default": EVERYWHERE})
+        self.install_release(cluster)
         current = cluster["n1"].program
         for node in cluster:
             node.program = str(cluster.home / "release/coveyd")
