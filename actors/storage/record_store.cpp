@@ -1,6 +1,7 @@
 #include "covey/actors/storage/record_store.hpp"
 
 #include "covey/core/leaderless/caspaxos/promise.hpp"
+#include "covey/messages/message_clock.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>
@@ -19,6 +20,8 @@ status record_store::find(const storage::hashed_key& key,
     return status::not_found;
   }
   auto found = session.get_hashed(context_.config.shard, key, bytes);
+  // The read may have waited for the disk while a start deadline passed.
+  message_clock::expire();
   if (found == status::failed
       && is_planted(context_.config.planted, planted_bug::error_is_absence))
     return status::not_found;

@@ -3,6 +3,7 @@
 #define CAF_SUITE actors.record_store
 
 #include "covey/actors/storage/record_store.hpp"
+#include "covey/messages/message_clock.hpp"
 #include "covey/tests/actors/storage/shard_parts_fixture.hpp"
 
 namespace record_store_test {
@@ -43,6 +44,18 @@ CAF_TEST(a failed read or a corrupt record is not an absent key) {
   CAF_REQUIRE(records.load(located(replica_verb::read, "k"), loaded)
               == status::ok);
   CAF_CHECK(!loaded.record);
+}
+
+CAF_TEST(the clock is read again after a read of the table) {
+  CAF_REQUIRE(store(key_of("k"), record_of("v")) == status::ok);
+  message_clock clock;
+  auto read_clock = [this] {
+    return now_us;
+  };
+  auto before_us = message_clock::now_us(read_clock);
+  ++now_us;
+  CAF_CHECK_EQUAL(values_of("k"), "v");
+  CAF_CHECK_GREATER(message_clock::now_us(read_clock), before_us);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
