@@ -58,7 +58,7 @@ bool get_core::agrees(shared_bytes& bytes) {
   auto single = read_single_value(bytes.view());
   if (!single)
     return false;
-  agreed_value_ = single->value;
+  agreed_value_ = *single;
   agreed_record_ = std::move(bytes);
   return true;
 }

@@ -180,15 +180,8 @@ std::optional<record> decode_record(std::string_view bytes);
 /// after a failure.
 bool decode_into(record& out, std::string_view bytes);
 
-/// A record that has one sibling.
-struct single_value {
-  sibling value;
-  /// The encoded `record::seen`.
-  std::string_view context;
-};
-
-/// Like `decode_record`, but returns nothing unless the record has exactly one
-/// sibling. Allocates only in the first calls of a thread.
-std::optional<single_value> read_single_value(std::string_view bytes);
+/// The only sibling of a record; nothing if it has none or several, or if
+/// `decode_record` fails. Allocates only in the first calls of a thread.
+std::optional<sibling> read_single_value(std::string_view bytes);
 
 } // namespace covey::core

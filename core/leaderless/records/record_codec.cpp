@@ -152,17 +152,14 @@ bool decode_all_executed(byte_reader& in, record& r) {
   return true;
 }
 
-/// Sets `context_bytes` to the encoded `out.seen`. Flattened, so that the
-/// reader stays in registers.
+/// Flattened, so that the reader stays in registers.
 [[gnu::flatten, gnu::noinline]] bool
-decode_whole(std::string_view bytes, size_t max_siblings, record& out,
-             std::string_view& context_bytes) {
+decode_whole(std::string_view bytes, size_t max_siblings, record& out) {
   out.siblings.clear();
   out.executed.clear();
   byte_reader in{bytes};
   if (in.u8() != record_format || !context_decoder::read(in, out.seen))
     return false;
-  context_bytes = {bytes.data() + 1, bytes.size() - 1 - in.remaining()};
   if (!decode_siblings(in, max_siblings, out) || !decode_all_executed(in, out))
     return false;
   // The rest of the extension is for later releases.
@@ -208,18 +205,14 @@ void encode(const record& r, std::string& out) {
 }
 
 bool decode_into(record& out, std::string_view bytes) {
-  std::string_view context_bytes;
-  return decode_whole(bytes, bytes.size() / min_sibling_size, out,
-                      context_bytes);
+  return decode_whole(bytes, bytes.size() / min_sibling_size, out);
 }
 
-std::optional<single_value> read_single_value(std::string_view bytes) {
+std::optional<sibling> read_single_value(std::string_view bytes) {
   static thread_local record scratch;
-  std::string_view context_bytes;
-  if (!decode_whole(bytes, 1, scratch, context_bytes)
-      || scratch.siblings.empty())
+  if (!decode_whole(bytes, 1, scratch) || scratch.siblings.empty())
     return std::nullopt;
-  return single_value{scratch.siblings.front(), context_bytes};
+  return scratch.siblings.front();
 }
 
 std::optional<record> decode_record(std::string_view bytes) {

@@ -2,7 +2,6 @@
 
 #define CAF_SUITE core.record_shortcuts
 
-#include "covey/core/base/bytes.hpp"
 #include "covey/tests/core/leaderless/records/record_writes.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -101,10 +100,7 @@ CAF_TEST(a single value is read exactly if the record decodes to one) {
     if (!single)
       continue;
     ++singles;
-    byte_reader in{single->context};
-    record rebuilt{
-      decode_context(in).value(), {single->value}, whole->executed};
-    if (!in.done() || !same_contents(rebuilt, *whole))
+    if (!same_contents({whole->seen, {*single}, whole->executed}, *whole))
       CAF_FAIL("step " << step);
   }
   CAF_CHECK_GREATER(singles, 1'000u);
