@@ -6,6 +6,7 @@
 #include "covey/runtime/allocator_watch.hpp"
 #include "covey/runtime/config/config.hpp"
 #include "covey/runtime/disk_repair.hpp"
+#include "covey/runtime/heap_offsets.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/runtime/node.hpp"
 #include "covey/runtime/startup/settling.hpp"
@@ -285,6 +286,7 @@ int main(int argc, char** argv) {
   // Whoever looks for it finds it, also after it has begun anew.
   ::prctl(PR_SET_NAME, "coveyd");
   covey::let_signals_end_process_one();
+  covey::runtime::offset_thread_heap();
   std::set_new_handler(end_without_memory);
   std::set_terminate(end_for_exception);
   auto parsed = covey::runtime::parse_node_config(argc, argv);

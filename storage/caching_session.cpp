@@ -31,6 +31,9 @@ public:
   void make_room() override {
     inner_->make_room();
   }
+  void release_files() override {
+    inner_->release_files();
+  }
 
   status get(table_id table, std::string_view key,
              std::string_view& value) override {

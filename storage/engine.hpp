@@ -80,6 +80,9 @@ public:
   /// Says of the transaction that is open that less is stored after it: it is
   /// taken on a disk that is nearly full, too.
   virtual void make_room() {}
+  /// Lets the engine delete a commit log that this session has written last. A
+  /// session that writes records calls this regularly, between transactions.
+  virtual void release_files() {}
 
   /// Reads the value of `key`. `value` is valid until the next call of any
   /// function of this session. Inside a transaction it sees its own writes.

@@ -2,7 +2,6 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
 
 namespace covey::storage {
 
@@ -67,6 +66,7 @@ wiredtiger_session::wiredtiger_session(wiredtiger_connection& connection,
 
 wiredtiger_session::~wiredtiger_session() {
   rollback();
+  appender_.reset();
   // Closes the cursors too.
   handle_->close(handle_, nullptr);
   --connection_.open_sessions;
@@ -168,9 +168,15 @@ status wiredtiger_session::append(const std::string& uri, std::string_view key,
     return outcome_;
   throttle_.count(value.size());
   written_bytes_ += value.size();
-  wiredtiger_cursor cursor{handle_, uri};
-  cursor.insert(key, value);
-  return outcome_ = connection_.translate(cursor.close());
+  if (!appender_ || uri != appended_uri_) {
+    appended_uri_ = uri;
+    appender_.emplace(handle_, uri);
+  }
+  if (!appender_->insert(key, value)) {
+    outcome_ = connection_.translate(appender_->close());
+    appender_.reset();
+  }
+  return outcome_;
 }
 
 WT_SESSION* wiredtiger_session::handle() {

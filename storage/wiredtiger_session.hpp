@@ -3,8 +3,10 @@
 #pragma once
 
 #include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_throttle.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,9 @@ public:
   void rollback() override;
   void make_room() override {
     makes_room_ = true;
+  }
+  void release_files() override {
+    appender_.reset();
   }
   status get(table_id table, std::string_view key,
              std::string_view& value) override;
@@ -48,7 +53,8 @@ public:
 
   /// Whether the transaction may write to `table`; if not, it has failed.
   status admit_write(table_id table);
-  /// Inserts a row into a file, without keeping a cursor on it.
+  /// Inserts a row into a file, which cannot be dropped until a row goes to
+  /// another file, or until `release_files`.
   status append(const std::string& uri, std::string_view key,
                 std::string_view value);
   /// Makes the commit fail, and returns `reason`.
@@ -77,6 +83,8 @@ private:
   std::vector<WT_CURSOR*> cursors_;
   /// Of each shard's table.
   std::vector<WT_CURSOR*> scans_;
+  std::optional<wiredtiger_cursor> appender_;
+  std::string appended_uri_;
   std::string buffer_;
   bool active_ = false;
   bool makes_room_ = false;

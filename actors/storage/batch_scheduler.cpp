@@ -268,6 +268,7 @@ void batch_scheduler::flushed(uint64_t sequence) {
 
 void batch_scheduler::tick() {
   writer_.gate().tick();
+  transaction_.session().release_files();
   if (closed_)
     return;
   open_batch batch;

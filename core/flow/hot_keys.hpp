@@ -5,6 +5,7 @@
 #include "covey/core/base/hash.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -42,10 +43,11 @@ public:
   std::vector<found> hottest(size_t most) const {
     std::vector<found> result;
     result.reserve(rows_.size());
-    for (const auto& x : rows_)
-      result.push_back({x.keyspace, x.key,
-                        static_cast<double>(x.count - x.maybe) / seen_,
-                        requests_});
+    for (size_t i = 0; i < rows_.size(); ++i)
+      result.push_back(
+        {rows_[i].keyspace, rows_[i].key,
+         static_cast<double>(counters_[i].count - rows_[i].maybe) / seen_,
+         requests_});
     std::sort(result.begin(), result.end(), [](const found& x, const found& y) {
       return x.share > y.share;
     });
@@ -56,43 +58,53 @@ public:
 private:
   static constexpr size_t most_rows = 64;
 
+  /// The part of a row that every sample reads.
+  struct counter {
+    uint16_t hash = 0;
+    uint16_t count = 0;
+  };
+  static_assert(memory <= UINT16_MAX / 2);
+
   struct row {
-    uint64_t hash;
     uint32_t keyspace;
-    std::string key;
-    uint32_t count;
     /// So many may have been others'.
-    uint32_t maybe;
+    uint16_t maybe;
+    std::string key;
   };
 
   void sample(uint32_t keyspace, std::string_view key) {
     if (++seen_ >= memory)
       halve();
-    auto hash = hash64(key);
-    auto* least = rows_.data();
-    for (auto& x : rows_) {
-      if (x.hash == hash && x.keyspace == keyspace && x.key == key) {
+    auto hash = static_cast<uint16_t>(hash64(key));
+    size_t least = 0;
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      auto& x = counters_[i];
+      if (x.hash == hash && rows_[i].keyspace == keyspace
+          && rows_[i].key == key) {
         ++x.count;
         return;
       }
-      least = x.count < least->count ? &x : least;
+      least = x.count < counters_[least].count ? i : least;
     }
-    if (rows_.size() < most_rows)
-      least = &rows_.emplace_back();
-    least->hash = hash;
-    least->keyspace = keyspace;
-    least->key = key;
-    least->maybe = least->count++;
+    if (rows_.size() < most_rows) {
+      least = rows_.size();
+      rows_.emplace_back();
+    }
+    counters_[least].hash = hash;
+    rows_[least].keyspace = keyspace;
+    rows_[least].key = key;
+    rows_[least].maybe = counters_[least].count++;
   }
   void halve() {
     seen_ /= 2;
-    for (auto& x : rows_) {
+    for (auto& x : counters_)
       x.count /= 2;
+    for (auto& x : rows_)
       x.maybe /= 2;
-    }
   }
 
   std::vector<row> rows_;
+  std::array<counter, most_rows> counters_{};
   uint32_t seen_ = 0;
   uint64_t requests_ = 0;
 };

@@ -266,14 +266,23 @@ io_step byte_stream::read_wanted(size_t& moved) {
 
 io_step byte_stream::read_ahead(size_t limit, size_t& moved) {
   static thread_local std::vector<char> bytes(ahead_bytes);
+  // Whole messages of all connections pass through one buffer, which stays in
+  // the processor's cache.
+  static thread_local buffer shared_input;
   auto result = receive(bytes.data(), limit, moved);
   for (size_t i = 0; i < moved && reader_;) {
     auto size = std::min(most_ - received_, moved - i);
+    auto is_whole = received_ == 0 && size >= least_;
+    if (is_whole)
+      input_.swap(shared_input);
     input_.resize(received_);
     input_.insert(input_.end(), bytes.data() + i, bytes.data() + i + size);
     received_ += size;
     i += size;
-    if (received_ >= least_ && !take())
+    auto reads_on = received_ < least_ || take();
+    if (is_whole)
+      input_.swap(shared_input);
+    if (!reads_on)
       return io_step::wants_read;
   }
   return result;

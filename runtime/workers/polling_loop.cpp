@@ -2,6 +2,7 @@
 
 #include "covey/messages/network/socket_activity.hpp"
 #include "covey/runtime/few_threads.hpp"
+#include "covey/runtime/heap_offsets.hpp"
 #include "covey/runtime/process_time.hpp"
 
 #include <caf/actor_system.hpp>
@@ -87,6 +88,7 @@ void polling_loop::run() {
   ::pthread_setname_np(::pthread_self(),
                        ("covey.worker." + std::to_string(worker_)).c_str());
   note_event_loop_thread(worker_);
+  offset_thread_heap();
   auto is_busy = false;
   while (num_socket_handlers() > 0) {
     if (!ready_.empty() || !inbox_.empty()) {

@@ -147,6 +147,7 @@ private:
       *target.log_uri, key,
       std::string_view{x.rows.data(), x.skips_log ? 0 : x.rows.size()});
     auto result = trees_->commit();
+    trees_->release_files();
     if (result == status::ok) {
       target.rows->commit();
       rows_.note_commit(x.rows);

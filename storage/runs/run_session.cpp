@@ -46,6 +46,10 @@ public:
     trees_->make_room();
   }
 
+  void release_files() override {
+    trees_->release_files();
+  }
+
   status get(table_id table, std::string_view key,
              std::string_view& value) override {
     return holds_records(table) ? get_hashed(table, hashed(key), value)
@@ -231,6 +235,9 @@ private:
       batch.target = {};
       batch.rows.clear();
       tables_[table]->end_write();
+      // The memtable may have been frozen, which ends its log.
+      if (tables_[table]->view_number() != views_[table].number)
+        trees_->release_files();
     }
     written_.clear();
   }
