@@ -39,7 +39,7 @@ const node_conditions& partition_host_state::conditions() {
   result.reserve_is_low = config_.engine->reserve_is_low();
   result.rows_are_cached = config_.engine->partition_tables_are_cached();
   result.is_upgraded = is_upgraded_;
-  result.has_failure_codes = has_failure_codes_;
+  result.all_run_0_5 = all_run_0_5_;
   return result;
 }
 
@@ -48,7 +48,7 @@ void partition_host_state::adopt(view_ptr next) {
     partitions_->stop_replicas();
   view_ = std::move(next);
   is_upgraded_ = all_support(core::feature::string_pieces, *node_);
-  has_failure_codes_ = all_support(core::feature::release_0_5, *node_);
+  all_run_0_5_ = all_support(core::feature::release_0_5, *node_);
   has_partitions_ = core::has_feature(core::format_of(view_->epoch()),
                                       core::feature::linearizable);
   for (auto m : view_->renewed()) {
@@ -253,9 +253,8 @@ void partition_host_state::tick() {
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
   is_upgraded_ = all_support(core::feature::string_pieces, *node_);
-  has_failure_codes_ = all_support(core::feature::release_0_5, *node_);
-  // Both need every member at release 0.5.
-  config_.engine->allow_rows_in_runs(has_failure_codes_);
+  all_run_0_5_ = all_support(core::feature::release_0_5, *node_);
+  config_.engine->allow_rows_in_runs(all_run_0_5_);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

@@ -110,7 +110,7 @@ private:
   /// `core::format_of` says that the epoch has, or has had, partitions.
   bool has_partitions_ = false;
   bool is_upgraded_ = false;
-  bool has_failure_codes_ = false;
+  bool all_run_0_5_ = false;
   bool is_proposing_ = false;
   bool turn_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

@@ -290,7 +290,7 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
   is_upgraded_ = now.is_upgraded;
-  sends_witnesses_ = now.has_failure_codes;
+  sends_witnesses_ = now.all_run_0_5;
   now_ms_.reset();
   if (hurry_ms_ && now_ms() >= *hurry_ms_) {
     hurry_ms_.reset();

@@ -60,7 +60,7 @@ core::execution_context context_of(const core::placed_keyspace& ks,
       = result.over_quota != nullptr && now.quotas->is_far_over(ks);
   }
   result.may_defer = now.is_upgraded;
-  result.has_failure_codes = now.has_failure_codes;
+  result.has_failure_codes = now.all_run_0_5;
   result.may_split_strings = options.splits_strings && now.is_upgraded;
   return result;
 }

@@ -65,7 +65,7 @@ struct node_conditions {
   /// Every member has `core::feature::string_pieces`.
   bool is_upgraded = true;
   /// Every member has `core::feature::release_0_5`.
-  bool has_failure_codes = false;
+  bool all_run_0_5 = false;
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
   /// Only ticks call it. Empty: all members are near and connected.

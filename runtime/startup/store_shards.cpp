@@ -34,10 +34,12 @@ rewrite_store(const node_config& config, uint32_t stored,
   options.member = config.epoch.members[config.self].id;
   options.now_s = wall_us() / 1'000'000;
   options.random = std::random_device{}();
-  spdlog::info("node: rewriting the store from {} to {} shards; it takes {} MB "
-               "on disk",
-               stored, options.engine.shards,
-               storage::table_file_bytes(options.engine.directory) >> 20);
+  spdlog::info(
+    "node: rewriting the store {}; it takes {} MB on disk",
+    stored == options.engine.shards
+      ? "with linearizable rows in a B-tree"
+      : fmt::format("from {} to {} shards", stored, options.engine.shards),
+    storage::table_file_bytes(options.engine.directory) >> 20);
   auto began_ms = steady_ms();
   auto reported_ms = began_ms;
   uint64_t copied = 0;

@@ -61,9 +61,10 @@ std::string conversion_progress(const run_table& table) {
   if (!runs->manifest.is_converting())
     return name + " is converted to sorted runs";
   const auto& all = runs->manifest.runs;
-  return "converting " + name + " to sorted runs: "
-         + std::to_string(all.back().bytes() >> 20) + " MB of about "
-         + std::to_string(all[all.size() - 2].bytes() >> 20) + " MB written";
+  return "converting " + name
+         + " to sorted runs: " + std::to_string(all.back().bytes() >> 20)
+         + " MB written from a table of "
+         + std::to_string(all[all.size() - 2].bytes() >> 20) + " MB";
 }
 
 } // namespace

@@ -484,7 +484,7 @@ private:
     auto& x = nodes[i];
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     conditions.rows_are_cached = x.rows_are_cached;
-    conditions.has_failure_codes = is_upgraded;
+    conditions.all_run_0_5 = is_upgraded;
     conditions.shares_flusher = x.workers.size() > 2;
     run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
