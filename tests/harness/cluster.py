@@ -72,7 +72,7 @@ class Cluster:
     """Nodes n1, n2, ... of one cluster, with what they need in a temporary directory."""
 
     node_type = Node
-    # Empty for tests: they run with the shipped defaults.
+    # Empty for tests: they run with the shipped defaults, apart from `Node.workers`.
     common_knobs: dict = {}
 
     def __init__(self, size=3, keyspaces=None, knobs=None, certificates=None):

@@ -19,6 +19,8 @@ def worker_threads(node):
 
 
 class PinnedNode(Node):
+    workers = 0
+
     def command(self, **replaced):
         first = min(os.sched_getaffinity(0))
         return ["taskset", "-c", str(first), *super().command(**replaced)]
