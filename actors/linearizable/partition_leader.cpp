@@ -13,6 +13,9 @@ using response_kind = core::batch_response::kind;
 /// No batch runs while this much is waiting for a majority.
 constexpr uint64_t max_unapplied_bytes = 8 << 20;
 constexpr uint64_t long_operation_memory_us = 1'000'000;
+/// Writes that run about as long as a sync gain more from running beside it
+/// than from sharing a commit.
+constexpr uint64_t slow_run_us = 500;
 
 // Storing, sending and applying a larger entry may stall a host for longer than
 // the election timeout, so the replicas are told first.
@@ -104,7 +107,7 @@ bool partition_leader::may_write(const std::vector<received_batch>& queue,
                                  const turn_budget& budget) const {
   const auto& settings = raft_.group().settings;
   if (!budget.may_write || !budget.may_await_sync || !raft_.awaits_flush()
-      || !settings.may_gather() || needs_long_run_)
+      || !settings.may_gather() || needs_long_run_ || has_slow_writes_)
     return budget.may_write;
   size_t bytes = 0;
   for (const auto& x : queue)
@@ -178,7 +181,14 @@ void partition_leader::start(std::vector<received_batch>& queue,
   budget.long_operations -= may_run_long_ ? 1 : 0;
   if (may_run_long_ || !budget.rows_are_cached)
     return lend(std::move(x), may_run_long_);
+  auto has_writes
+    = std::any_of(batches.begin(), batches.end(), [](const auto& received) {
+        return received.batch.writes;
+      });
+  auto began_us = has_writes ? host_.execution.now_us() : 0;
   work_->run(host_.store.session(), std::move(x));
+  if (has_writes)
+    has_slow_writes_ = host_.execution.now_us() - began_us >= slow_run_us;
   *phase_ = phase::done;
 }
 

@@ -145,6 +145,8 @@ private:
   /// Shared with the continuation of a helper's run.
   std::shared_ptr<phase> phase_ = std::make_shared<phase>(phase::idle);
   bool may_run_long_ = false;
+  /// The last run of writes was too slow for the next to wait for a sync.
+  bool has_slow_writes_ = false;
   /// An operation was postponed, and has not run again.
   bool needs_long_run_ = false;
   /// Of a postponed large operation, and of the current run if it may be large.

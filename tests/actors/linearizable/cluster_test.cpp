@@ -188,11 +188,12 @@ CAF_TEST(a witness proves nothing for later reads) {
   CAF_CHECK(deposed_leader_serves_old_value(planted_bug::reuse_stale_term));
 }
 
-CAF_TEST(writes that arrive during a sync share the next entry) {
+uint64_t entries_for_six_writes_during_a_sync(uint64_t us_per_reading) {
   cluster x;
   x.is_prompt = true;
   x.call(0, {"set", "k", "0"});
   x.run(200);
+  x.us_per_reading = us_per_reading;
   auto before = x.leader_reports().at(0).applied;
   for (auto& node : x.nodes)
     node.is_sync_stalled = true;
@@ -204,7 +205,15 @@ CAF_TEST(writes that arrive during a sync share the next entry) {
     node.is_sync_stalled = false;
   x.run(200);
   CAF_CHECK_EQUAL(x.get(0), "6");
-  CAF_CHECK_EQUAL(x.leader_reports().at(0).applied, before + 2);
+  return x.leader_reports().at(0).applied - before;
+}
+
+CAF_TEST(writes that arrive during a sync share the next entry) {
+  CAF_CHECK_EQUAL(entries_for_six_writes_during_a_sync(0), 2u);
+}
+
+CAF_TEST(slow writes run beside a sync) {
+  CAF_CHECK_GREATER(entries_for_six_writes_during_a_sync(500), 2u);
 }
 
 CAF_TEST(a stalled disk of any replica delays a write by one short wait) {

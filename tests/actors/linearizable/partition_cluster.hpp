@@ -87,7 +87,7 @@ public:
     if (options_.replicas.execution.procedures == nullptr)
       options_.replicas.execution.procedures = &core::redis_data_procedures();
     options_.replicas.execution.now_us = [this] {
-      return now_ms * 1000;
+      return now_ms * 1000 + (executed_us += us_per_reading);
     };
     options_.replicas.execution.work.cpu_us = [this] {
       return cpu_us_ += cpu_us_per_check;
@@ -303,6 +303,9 @@ public:
   uint64_t bytes_sent = 0;
   std::function<void(const core::host_frame&)> on_frame;
   uint64_t cpu_us_per_check = 0;
+  /// The executors' clock advances by this much whenever it is read.
+  uint64_t us_per_reading = 0;
+  uint64_t executed_us = 0;
   /// Real nodes keep the source of a merge for 3 s. Without a delay, more
   /// requests meet its deletion.
   uint64_t retirement_delay_ms = 0;
