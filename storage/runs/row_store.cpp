@@ -63,12 +63,18 @@ void row_store::begin_if_due() {
   if (!is_allowed_ || !options_.allows_rows_in_runs)
     return;
   auto size = measure_tree();
-  if (size.file - size.free <= max_tree_bytes(options_))
+  if (size.file - size.free <= max_tree_bytes(options_)) {
+    unconverted_bytes_ = 0;
     return;
+  }
   auto needed = (options_.min_free_mb << 20) + size.file / required_divisor;
   failure error;
-  if (free_bytes(options_.directory).value_or(needed) < needed)
-    error = "free " + std::to_string((needed >> 20) + 1) + " MB of the disk";
+  // The gauge also shows a conversion that cannot begin.
+  unconverted_bytes_ = size.file - size.free;
+  if (auto free = free_bytes(options_.directory).value_or(needed);
+      free < needed)
+    error = "free another " + std::to_string(((needed - free) >> 20) + 1)
+            + " MB of the disk";
   else if (connection_.disk_full)
     return;
   else
@@ -84,7 +90,7 @@ void row_store::begin_if_due() {
                       + " has outgrown the cache, and is slow until it can be "
                         "converted to sorted runs: "
                       + error.text,
-                    false);
+                    true);
 }
 
 failure row_store::switch_to_runs() {
