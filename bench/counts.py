@@ -38,8 +38,37 @@ from counted_nodes import AWAITS_SYNC, COUNTS, HOLDS_SYNCS, CountedNode, attempt
 from tests.harness.programs import COVEYD
 from tests.harness.resp import encode
 
-# By workers, policy, command and load. Lower a budget when its count falls.
+# By workers, policy, command and load. Lower a budget when its count falls. Between runs on a busy
+# machine, instructions vary by 1%, and the other counts by up to 8%.
 BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
+    (1, "lww", "SET", "trickle"): {
+        "commits": 0.42, "peer_sends": 0.9, "wake_ups": 3.6, "syscalls": 11},
+    (1, "lww", "SET", "batch"): {
+        "instructions": 36_000, "misses": 395, "clock_reads": 4, "syscalls": 3.7},
+    (1, "lww", "SET", "pipeline"): {"instructions": 27_300, "clock_reads": 0.5},
+    (1, "lww", "SET", "large"): {"instructions": 92_000},
+    (1, "lww", "GET", "alone"): {"instructions": 47_000, "messages": 9},
+    (1, "lww", "GET", "batch"): {
+        "instructions": 16_300, "misses": 60, "clock_reads": 2.6, "syscalls": 2.9},
+    (1, "lww", "GET", "pipeline"): {"instructions": 12_400, "clock_reads": 0.4},
+    (1, "lww", "GET", "large"): {"instructions": 23_000},
+    (1, "lww", "INCR", "batch"): {"instructions": 141_000},
+    (1, "linearizable", "SET", "alone"): {"commits": 2.3},
+    (1, "linearizable", "SET", "trickle"): {
+        "commits": 0.32, "peer_sends": 0.8, "wake_ups": 3.1, "syscalls": 9.8},
+    (1, "linearizable", "SET", "batch"): {
+        "instructions": 22_000, "misses": 315, "clock_reads": 5.5, "commits": 0.11},
+    (1, "linearizable", "SET", "pipeline"): {"instructions": 11_500},
+    (1, "linearizable", "SET", "large"): {"instructions": 120_000},
+    (1, "linearizable", "GET", "alone"): {"peer_sends": 2.1, "wake_ups": 3.3},
+    (1, "linearizable", "GET", "batch"): {
+        "instructions": 11_200, "clock_reads": 3.5, "peer_sends": 0.13},
+    (1, "linearizable", "GET", "pipeline"): {"instructions": 5_900},
+    (1, "linearizable", "GET", "large"): {"instructions": 23_000},
+    (1, "linearizable", "INCR", "batch"): {"instructions": 24_500},
+    (1, "linearizable", "LPUSH", "batch"): {"instructions": 39_500},
+    (2, "lww", "SET", "batch"): {"peer_sends": 0.58, "messages": 3.9, "commits": 0.4},
+    (2, "lww", "GET", "batch"): {"peer_sends": 0.38, "messages": 2},
 }
 # In this order, because reads follow their writes.
 LOADS = [
