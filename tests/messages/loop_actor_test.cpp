@@ -67,7 +67,7 @@ struct loop_fixture {
   with_loop config;
   caf::actor_system sys{config};
   caf::scoped_actor self{sys};
-  caf::actor tested = spawn_on(sys, nullptr, record);
+  caf::actor tested = spawn_on(sys, &sys.middleman().backend(), record);
 
   ~loop_fixture() {
     self->send_exit(tested, caf::exit_reason::user_shutdown);
