@@ -13,11 +13,11 @@ namespace covey {
 /// as on all other threads, every use reads the clock.
 class message_clock {
 public:
-  message_clock() : was_active_(std::exchange(is_active_, true)) {
+  message_clock() : was_active_(std::exchange(is_active, true)) {
     expire();
   }
   ~message_clock() {
-    is_active_ = was_active_;
+    is_active = was_active_;
     expire();
   }
   message_clock(const message_clock&) = delete;
@@ -26,21 +26,21 @@ public:
   /// The kept time, or else that of `read_us()`.
   template <class Read>
   static uint64_t now_us(Read read_us) {
-    if (kept_us_ != 0)
-      return kept_us_;
+    if (kept_us != 0)
+      return kept_us;
     auto result = read_us();
-    if (is_active_)
-      kept_us_ = result;
+    if (is_active)
+      kept_us = result;
     return result;
   }
   /// The next use on this thread reads the clock again.
   static void expire() {
-    kept_us_ = 0;
+    kept_us = 0;
   }
 
 private:
-  static inline thread_local bool is_active_ = false;
-  static inline thread_local uint64_t kept_us_ = 0;
+  static inline thread_local bool is_active = false;
+  static inline thread_local uint64_t kept_us = 0;
 
   bool was_active_;
 };

@@ -109,7 +109,7 @@ struct loop_fixture : test::node_fixture {
     });
     loop.flush_runnables();
   }
-  ~loop_fixture() {
+  ~loop_fixture() override {
     caf::anon_send_exit(tested, caf::exit_reason::kill);
     loop.flush_runnables();
   }
