@@ -32,6 +32,9 @@ using replica_asker_actor = caf::typed_actor<caf::reacts_to<replica_answers>>;
 struct replica_ops {
   replica_asker_actor from;
   std::vector<replica_op> ops;
+  /// From this node's own repair, which may read a former slot or a disk in
+  /// doubt. No peer can set this.
+  bool skips_gate = false;
 };
 
 /// A storage shard of this node, or a peer link that stands for the peer's.

@@ -147,11 +147,12 @@ void repair_session::send(core::side to, const transfer& x, replica_op op) {
   auto shard = core::shard_of(x.slot, cx_.node->shards);
   // The storage shard refuses to read a former slot, or a disk in doubt. Only
   // this node knows that it must mark such records for the receiver.
-  auto skips_replica
+  auto skips_gate
     = task.gives || (cx_.node->disk.lost && op.is<replica_read>());
   replica_ops ops{caf::actor_cast<replica_asker_actor>(cx_.self), {}};
   ops.ops.push_back(std::move(op));
-  if (to == core::side::own && skips_replica)
+  ops.skips_gate = to == core::side::own && skips_gate;
+  if (ops.skips_gate)
     cx_.self->send(cx_.with.shards[shard], std::move(ops));
   else if (to == core::side::own)
     cx_.self->send(cx_.with.replicas[shard], std::move(ops));

@@ -13,6 +13,8 @@ replica_gate::replica_gate(const shard_context& context) : context_(context) {
 }
 
 void replica_gate::admit(replica_ops& ops, answer_groups& ready) {
+  if (ops.skips_gate)
+    return;
   auto now_us = context_.node->wall_us();
   uint64_t for_clients = 0;
   auto kept = ops.ops.begin();

@@ -86,6 +86,16 @@ CAF_TEST(what belongs here is admitted) {
                   errc::none);
 }
 
+CAF_TEST(the repair of this node may read a disk in doubt) {
+  node->disk.lost = true;
+  CAF_CHECK_EQUAL(verdict(read()), errc::disk_lost);
+  replica_ops message{{}, {read()}, true};
+  answer_groups ready;
+  gate.admit(message, ready);
+  CAF_CHECK_EQUAL(message.ops.size(), 1u);
+  CAF_CHECK(ready.empty());
+}
+
 CAF_TEST(the refused are answered and the rest goes on in order) {
   auto first = read();
   auto late = read();
