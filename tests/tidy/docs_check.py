@@ -33,7 +33,7 @@ PAGE_MENTION = re.compile(r"\bdocs/[\w./-]+\.md(?:#[\w-]+)?")
 # An abbreviated or full hash. Words such as "defaced" have no digit.
 COMMIT = re.compile(r"(?<![\w.-])(?=[a-f]*\d)(?:[0-9a-f]{7}|[0-9a-f]{40})(?![\w-])")
 # Of README.md and docs/, counted as by wc -w.
-MAX_WORDS = 141_000
+MAX_WORDS = 140_000
 
 
 def prose(page: Path) -> Iterator[tuple[int, str]]:
