@@ -200,6 +200,9 @@ WT_SESSION* wiredtiger_connection::open_session() {
 }
 
 int wiredtiger_connection::commit(WT_SESSION* session, uint64_t bytes) {
+  constexpr uint64_t record_alignment = 128;
+  if (!options_.fsync)
+    unsynced_bytes_ += bytes + record_alignment;
   if (bytes < large_commit_bytes)
     return session->commit_transaction(session, nullptr);
   ++large_commits_;
@@ -209,6 +212,8 @@ int wiredtiger_connection::commit(WT_SESSION* session, uint64_t bytes) {
 }
 
 void wiredtiger_connection::flush_log(WT_SESSION* session, bool sync) {
+  if (sync && !options_.fsync)
+    unsynced_bytes_ = 0;
   // log_flush sleeps for a whole millisecond if another thread is writing to
   // the log file. That write usually ends much sooner.
   if (large_commits_ != 0) {
@@ -220,6 +225,10 @@ void wiredtiger_connection::flush_log(WT_SESSION* session, bool sync) {
   if (int code = session->log_flush(session, sync ? "sync=on" : "sync=off");
       code != 0)
     die("cannot flush its log: " + reason(code));
+}
+
+bool wiredtiger_connection::needs_sync_for_new_files() const {
+  return unsynced_bytes_ >= (options_.log_file_mb << 20) / 4;
 }
 
 status wiredtiger_connection::translate(int code) {

@@ -44,6 +44,10 @@ public:
   /// Writes all commits to the log file; with `sync`, to the disk. Ends the
   /// process if that fails.
   void flush_log(WT_SESSION* session, bool sync);
+  /// Whether the commits since the last sync may soon span two new log files.
+  /// Only a sync makes their names durable, and WiredTiger cannot recover if a
+  /// power cut keeps the second name without the first.
+  bool needs_sync_for_new_files() const;
 
   /// Turns the result of a WiredTiger call into ours, remembering a full disk.
   status translate(int code);
@@ -85,6 +89,8 @@ private:
   std::atomic<bool> panicked_{false};
   /// Commits in progress that are likely to write to the log file themselves.
   std::atomic<uint32_t> large_commits_{0};
+  /// An estimate. Not counted if every flush syncs.
+  std::atomic<uint64_t> unsynced_bytes_{0};
   mutable std::mutex mutex_;
   /// While opening the first complaint, later the last: it tells most.
   std::string complaint_;

@@ -138,7 +138,8 @@ public:
 
   bool flush() override {
     std::lock_guard<std::mutex> lock{flush_mutex_};
-    bool sync = options_.fsync || steady::now() - last_sync_ >= sync_period;
+    bool sync = options_.fsync || steady::now() - last_sync_ >= sync_period
+                || connection_->needs_sync_for_new_files();
     flush_locked(sync);
     return sync;
   }

@@ -213,6 +213,7 @@ WT_CURSOR* wiredtiger_session::begin_write(table_id table,
     return nullptr;
   }
   throttle_.count_page();
+  written_bytes_ += key.size();
   auto bytes = item(key);
   cursor->set_key(cursor, &bytes);
   return cursor;

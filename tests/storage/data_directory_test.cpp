@@ -398,6 +398,19 @@ CAF_TEST(without fsync the flush says what reached the disk) {
   CAF_CHECK(synced);
 }
 
+CAF_TEST(without fsync a flush syncs after a quarter of a log file) {
+  options.engine.fsync = false;
+  auto x = must_open();
+  auto writer = x->engine().open_session();
+  std::string value((options.engine.log_file_mb << 20) / 4, 'v');
+  for (int i = 0; i < 3; ++i) {
+    writer->begin();
+    writer->put(0, "key", value);
+    CAF_REQUIRE(writer->commit() == status::ok);
+    CAF_CHECK(x->engine().flush());
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace data_directory_test

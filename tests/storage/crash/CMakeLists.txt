@@ -60,7 +60,4 @@ if(IS_DIRECTORY /dev/shm)
     ENVIRONMENT "TMPDIR=/dev/shm" "WIREDTIGER_CONFIG=log=(file_max=1MB)")
 endif()
 
-# Known failure, in about 1 of 15 runs on a busy machine: recovery finds a log file missing.
-covey_slow_tests(storage.crash.periodic_power_loss)
-
 covey_default_test_slots()
