@@ -1,11 +1,39 @@
 """Blocking commands: order, timeouts, clients that leave, other nodes and failover."""
 
+import functools
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.linearizable_case import LWW, SHARDED, WAIT_SECONDS, BlockingCase
+
+
+def within_one_term(test: Callable[[Any], None]) -> Callable[[Any], None]:
+    """Only the leader knows the order of the waiters, and a new cluster often hands over to its
+    preferred leader. Repeats a test that has failed across a change of leader."""
+
+    @functools.wraps(test)
+    def run(case: Any) -> None:
+        def term() -> Any:
+            return wait_until(
+                lambda: case.partitions("default")[0].get("term"), WAIT_SECONDS, "a leader reports"
+            )
+
+        for repetitions_left in 2, 1, 0:
+            first_term = term()
+            try:
+                return test(case)
+            except (AssertionError, TimeoutError):
+                if term() == first_term or repetitions_left == 0:
+                    raise
+            for node in case.ports:
+                case.client(node).client_kill_filter(_type="normal")
+                case.wait_for_blocked(node, 0)
+            case.client().flushdb()
+
+    return run
 
 
 class BlockingTest(BlockingCase):
@@ -15,6 +43,7 @@ class BlockingTest(BlockingCase):
         self.assertEqual([x.read()[1] for x in waiters], [b"a", b"b", b"c"])
         self.assertEqual(self.client("n3").lrange("fifo", 0, -1), ["d"])
 
+    @within_one_term
     def test_waiters_of_all_nodes_are_served_in_order_of_arrival(self) -> None:
         nodes = ["n3", "n1", "n2", "n2", "n1", "n3"]
         client = self.client("n2")
@@ -29,6 +58,7 @@ class BlockingTest(BlockingCase):
                 client.execute_command(*push.format(100 + i).split())
                 self.assertIn(f"b'{100 + i}'", str(waiter.read()))
 
+    @within_one_term
     def test_a_later_pop_does_not_overtake_a_waiter(self) -> None:
         client = self.client("n2")
         for pop in ["LPOP", "first"], ["EVAL", "return redis.call('lpop', 'first')", 0]:
