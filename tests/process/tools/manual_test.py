@@ -76,18 +76,31 @@ class Checkout:
     def run(self, commands):
         """Runs the commands in one shell, and returns the output and exit code of each."""
         script = PRELUDE + "".join(f"{command}\nend_of_command\n" for command in commands)
-        fields = subprocess.run(
-            ["bash", "-c", script],
-            cwd=self.home,
-            env=self.environment,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=SESSION_SECONDS,
-            check=False,
-        ).stdout.split("\0")
+        try:
+            output = subprocess.run(
+                ["bash", "-c", script],
+                cwd=self.home,
+                env=self.environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                timeout=SESSION_SECONDS,
+                check=False,
+            ).stdout
+        except subprocess.TimeoutExpired as timeout:
+            raise AssertionError(self.describe_timeout(commands, timeout.output or b"")) from None
+        fields = output.decode().split("\0")
         return list(zip(fields[::2], map(int, fields[1::2])))
+
+    def describe_timeout(self, commands, output):
+        fields = output.decode().split("\0")
+        lines = [f"the commands did not end within {SESSION_SECONDS} s"]
+        for command, printed, code in zip(commands, fields[::2], [*fields[1::2], "none"]):
+            if code != "0":
+                lines.append(f"$ {command}\n{printed}exit code: {code}")
+        for log in sorted(self.home.glob("data/**/run/*.log")):
+            lines += [f"--- {log.relative_to(self.home)}", *log.read_text().splitlines()[-12:]]
+        return "\n".join(lines)
 
     def close(self):
         self.run(["scripts/cluster.sh stop", "scripts/cluster.sh stop redis"])
