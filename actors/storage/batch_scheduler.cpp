@@ -151,10 +151,11 @@ void batch_scheduler::read(answer_groups& ready) {
   prefetch(reads);
   for (auto& at : reads) {
     auto is_scan = at.op.is<replica_scan>();
+    std::string_view record;
     if (is_scan && readers_.ranges)
       scans_.push(at.take(), ready);
-    else if (is_scan || !parked_.park(at, ready))
-      reads_.serve(at, ready);
+    else if (is_scan || !parked_.park(at, ready, &record))
+      reads_.serve(at, ready, record);
   }
   recycle(reads);
 }

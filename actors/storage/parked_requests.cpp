@@ -24,7 +24,8 @@ parked_requests::parked_requests(const shard_context& context,
             context.node->worker.counters.disk_wait_us),
     batches_(readers) {}
 
-bool parked_requests::park(located_op& at, answer_groups& ready) {
+bool parked_requests::park(located_op& at, answer_groups& ready,
+                           std::string_view* record) {
   if (batches_.empty())
     return false;
   if (keys_.empty() || keys_.count(at.key.hash) == 0) {
@@ -34,6 +35,8 @@ bool parked_requests::park(located_op& at, answer_groups& ready) {
     if (auto found
         = session_.get_in_memory(context_.config.shard, at.key, bytes)) {
       at.is_absent = found == storage::status::not_found;
+      if (record != nullptr && found == storage::status::ok)
+        *record = bytes;
       return false;
     }
   }

@@ -33,8 +33,10 @@ public:
 
   /// False if the operation may run now; `at.is_absent` is then up to date.
   /// Otherwise takes or rejects the operation. The caller must first have run
-  /// the requests from `release`. Not for scans.
-  bool park(located_op& at, answer_groups& ready);
+  /// the requests from `release`. Not for scans. `record` receives the record
+  /// if that is in memory, valid until the session's next call.
+  bool park(located_op& at, answer_groups& ready,
+            std::string_view* record = nullptr);
   /// The next batch for an idle reader.
   std::optional<fetch> next_fetch();
   /// The reader has read the first `count` keys of its batch.

@@ -30,18 +30,20 @@ void read_queue::begin_turn(answer_groups& ready) {
     recycle(requests_);
 }
 
-void read_queue::serve(const located_op& at, answer_groups& ready) {
+void read_queue::serve(const located_op& at, answer_groups& ready,
+                       std::string_view record) {
   if (is_turn_over())
     push(at.take());
   else
-    execute(at, ready);
+    execute(at, ready, record);
 }
 
-void read_queue::execute(const located_op& at, answer_groups& ready) {
+void read_queue::execute(const located_op& at, answer_groups& ready,
+                         std::string_view record) {
   if (at.op.deadline_us < now_us_)
     ready.add(at.from, refusal(at.op.id, errc::deadline_expired));
   else if (const auto* body = at.op.find<replica_read>())
-    read(at, *body, ready);
+    read(at, *body, record, ready);
   else
     scan(at.take(), ready);
 }
@@ -53,9 +55,8 @@ void read_queue::reject_all(errc code, answer_groups& ready) {
 }
 
 void read_queue::read(const located_op& at, const replica_read& body,
-                      answer_groups& ready) {
-  std::string_view bytes;
-  auto found = records_.find(at, bytes);
+                      std::string_view bytes, answer_groups& ready) {
+  auto found = bytes.empty() ? records_.find(at, bytes) : status::ok;
   auto exists = found == status::ok;
   auto sends_digest = exists && body.digest_number == core::version_hash_number
                       && bytes.size() > body.digest_above;

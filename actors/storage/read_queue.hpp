@@ -31,7 +31,9 @@ public:
   /// No transaction may be open during a turn.
   void begin_turn(answer_groups& ready);
   /// Serves a read or a scan in the current turn, or queues it for a later one.
-  void serve(const located_op& at, answer_groups& ready);
+  /// Unless `record` is empty, the caller has just read it from the session.
+  void serve(const located_op& at, answer_groups& ready,
+             std::string_view record = {});
   void reject_all(errc code, answer_groups& ready);
 
   // The steps of a scan, for a caller that has another thread read the page.
@@ -49,9 +51,10 @@ private:
   bool is_turn_over() const {
     return served_bytes_ >= context_.config.read_bytes_per_turn;
   }
-  void execute(const located_op& at, answer_groups& ready);
+  void execute(const located_op& at, answer_groups& ready,
+               std::string_view record = {});
   void read(const located_op& at, const replica_read& body,
-            answer_groups& ready);
+            std::string_view bytes, answer_groups& ready);
   void scan(const shard_request& request, answer_groups& ready);
   /// Rejects the request and returns false if the node has no memory for a
   /// response of `bytes`.
