@@ -8,11 +8,11 @@ if(PROJECT_IS_TOP_LEVEL)
   set(used_by_another OFF)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   # Checks stay on in release, but debug information of every template does not
-  # pay for its disk. A request runs through much code once, so padding that code
-  # costs cache misses and saves nothing.
+  # pay for its disk. A request runs through much code once, and touches the fewest cache
+  # lines if each function starts a line and has no padding inside.
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -fno-plt")
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -fno-align-functions -fno-align-jumps -fno-align-loops")
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -falign-functions=64 -fno-align-jumps -fno-align-loops")
   endif()
 endif()
 option(COVEY_CLIENT_ONLY "Build nothing but the client library" ${used_by_another})

@@ -286,9 +286,9 @@ struct client_answer {
   }
 };
 
-client_answer error_response(errc code, std::string text = {},
-                             bool maybe_written = false);
-client_answer error_response(const request_failure& x);
+[[gnu::cold]] client_answer error_response(errc code, std::string text = {},
+                                           bool maybe_written = false);
+[[gnu::cold]] client_answer error_response(const request_failure& x);
 
 struct client_answers {
   std::vector<client_answer> answers;

@@ -74,7 +74,8 @@ struct replica_answer {
 };
 
 /// The answer of whoever did not do what operation `id` asked.
-inline replica_answer refusal(uint64_t id, errc code, std::string text = {}) {
+[[gnu::cold]] inline replica_answer refusal(uint64_t id, errc code,
+                                            std::string text = {}) {
   replica_answer result;
   result.id = id;
   result.code = code;

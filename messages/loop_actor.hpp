@@ -57,7 +57,9 @@ public:
   caf::resumable::resume_result resume(caf::execution_unit* where,
                                        size_t max_messages) override {
     // The broker of CAF's protocol prepares the loop in its own `resume`.
-    if (!std::is_base_of_v<caf::io::basp_broker, Base> && where == loop())
+    if (!std::is_base_of_v<
+          caf::io::basp_broker,
+          Base> && (where == loop() || this->getf(Base::is_detached_flag)))
       if (auto result = handle_normal_messages(*this, where, max_messages))
         return *result;
     return Base::resume(where, max_messages);

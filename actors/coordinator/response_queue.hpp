@@ -27,7 +27,8 @@ public:
     return response;
   }
   /// Fails `r` before its current plan has sent any operation.
-  void reject(const pending_request& r, errc code, std::string text = {}) {
+  [[gnu::cold]] void reject(const pending_request& r, errc code,
+                            std::string text = {}) {
     add(r.from, r.id, r.verb,
         error_response(code, std::move(text), r.maybe_written));
   }

@@ -26,7 +26,7 @@ constexpr uint64_t guaranteed_backlog_bytes = 64 << 10;
 constexpr uint64_t max_feed_waits = 32'768;
 constexpr uint64_t max_feed_waits_per_client = 4096;
 
-std::string size_and_limit(size_t bytes, size_t limit) {
+[[gnu::cold]] std::string size_and_limit(size_t bytes, size_t limit) {
   return std::to_string(bytes) + " bytes, the limit is "
          + std::to_string(limit);
 }

@@ -149,7 +149,7 @@ inline core::reply no_reply() {
 }
 
 /// The only function that turns a failure into a Redis error.
-core::reply error_of(const request_failure& x);
+[[gnu::cold]] core::reply error_of(const request_failure& x);
 /// The reply of a command that has failed with `error` after writing something.
 core::reply partly_applied(const core::reply& error);
 /// Whether a command that has failed with `error` may have had an effect.

@@ -28,7 +28,7 @@ void flusher_state::flush() {
 }
 
 flusher_actor::behavior_type
-flusher(flusher_actor::stateful_pointer<flusher_state> self,
+flusher(loop_pointer<flusher_actor, flusher_state> self,
         const flusher_config& config, const node_context_ptr& node) {
   auto& st = self->state;
   st.config = config;

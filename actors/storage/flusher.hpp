@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/loop_actor.hpp"
 #include "covey/storage/engine.hpp"
 
 #include <caf/stateful_actor.hpp>
@@ -43,7 +44,7 @@ struct flusher_state {
 
 /// Spawn detached in production: `sys.spawn<caf::detached>(flusher, ...)`.
 flusher_actor::behavior_type
-flusher(flusher_actor::stateful_pointer<flusher_state> self,
+flusher(loop_pointer<flusher_actor, flusher_state> self,
         const flusher_config& config, const node_context_ptr& node);
 
 } // namespace covey

@@ -141,12 +141,12 @@ struct write_outcome {
     return result;
   }
   /// Rejects this write only; the batch continues.
-  storage::status reject(replica_answer error) {
+  [[gnu::cold]] storage::status reject(replica_answer error) {
     response = std::move(error);
     return storage::status::ok;
   }
   /// Sets `lost_dots` and fails the batch.
-  storage::status abort_for_lost_dots() {
+  [[gnu::cold]] storage::status abort_for_lost_dots() {
     lost_dots = true;
     return storage::status::failed;
   }

@@ -31,8 +31,8 @@ public:
   void admit(std::vector<located_op>& batch, uint64_t unflushed_bytes,
              answer_groups& ready);
   /// Adds an error to `ready` for each write of a batch that was not stored.
-  void reject(const std::vector<located_op>& batch, storage::status reason,
-              answer_groups& ready);
+  [[gnu::cold]] void reject(const std::vector<located_op>& batch,
+                            storage::status reason, answer_groups& ready);
   /// Reports a successful batch, so that the next failure is logged again.
   void succeeded();
 

@@ -51,8 +51,9 @@ public:
   /// Removes the first element, and returns it.
   T pop_front() {
     auto result = std::exchange(front(), T{});
-    first_ = (first_ + 1) & (items_.size() - 1);
-    if (--size_ == 0 && items_.size() * sizeof(T) > KeptBytes)
+    // An empty queue starts again where the processor's cache has its memory.
+    first_ = --size_ == 0 ? 0 : (first_ + 1) & (items_.size() - 1);
+    if (size_ == 0 && items_.size() * sizeof(T) > KeptBytes)
       *this = {};
     return result;
   }

@@ -259,27 +259,30 @@ io_step byte_stream::read_wanted(size_t& moved) {
   auto room = std::min(input_.size(), most_) - received_;
   auto result = receive(input_.data() + received_, room, moved);
   received_ += moved;
-  if (result == io_step::done && received_ >= least_ && !take())
+  if (result == io_step::done && received_ >= least_ && !take(input_.data()))
     return io_step::wants_read;
   return result;
 }
 
 io_step byte_stream::read_ahead(size_t limit, size_t& moved) {
   static thread_local std::vector<char> bytes(ahead_bytes);
-  // Whole messages of all connections pass through one buffer, which stays in
-  // the processor's cache.
+  // A manager that needs a whole message in the input buffer copies it there.
+  // All connections share that buffer, so it stays in the processor's cache.
   static thread_local buffer shared_input;
   auto result = receive(bytes.data(), limit, moved);
   for (size_t i = 0; i < moved && reader_;) {
     auto size = std::min(most_ - received_, moved - i);
+    const auto* next = bytes.data() + i;
     auto is_whole = received_ == 0 && size >= least_;
-    if (is_whole)
+    if (is_whole) {
       input_.swap(shared_input);
-    input_.resize(received_);
-    input_.insert(input_.end(), bytes.data() + i, bytes.data() + i + size);
+    } else {
+      input_.resize(received_);
+      input_.insert(input_.end(), next, next + size);
+    }
     received_ += size;
     i += size;
-    auto reads_on = received_ < least_ || take();
+    auto reads_on = received_ < least_ || take(is_whole ? next : input_.data());
     if (is_whole)
       input_.swap(shared_input);
     if (!reads_on)
@@ -288,8 +291,8 @@ io_step byte_stream::read_ahead(size_t limit, size_t& moved) {
   return result;
 }
 
-bool byte_stream::take() {
-  auto more = reader_->consume(&backend(), input_.data(), received_);
+bool byte_stream::take(const char* bytes) {
+  auto more = reader_->consume(&backend(), bytes, received_);
   received_ = 0;
   clear(input_);
   if (!more)
@@ -301,7 +304,7 @@ void byte_stream::end_input() {
   // A socket at its end is always readable.
   keeps_reader_ = true;
   passivate();
-  take();
+  take(input_.data());
 }
 
 void byte_stream::write_some() {

@@ -88,7 +88,7 @@ private:
   io_step read_ahead(size_t limit, size_t& moved);
   /// False if the manager wants no more, which ends reading as an empty socket
   /// does.
-  bool take();
+  bool take(const char* bytes);
   void end_input();
   void write_some();
   void next_write();

@@ -113,16 +113,25 @@ bool connection::consume(caf::execution_unit* loop, const void* bytes,
   message_clock clock;
   using verdict = connection_guard::verdict;
   using caf::io::receive_policy;
-  if (!guard_ || detached())
-    return scribe::consume(loop, bytes, size);
+  std::string_view message{static_cast<const char*>(bytes), size};
   auto& input = rd_buf();
-  input.resize(size);
+  // CAF takes the message from the input buffer.
+  auto fill_input = [&] {
+    if (input.data() == message.data())
+      input.resize(size);
+    else
+      input.assign(message.begin(), message.end());
+  };
+  if (!guard_ || detached()) {
+    fill_input();
+    return scribe::consume(loop, input.data(), size);
+  }
   auto is_payload = std::exchange(holds_header_, false);
-  auto result = is_payload ? guard_->on_payload({input.data(), size})
-                           : guard_->on_header({input.data(), size});
+  auto result
+    = is_payload ? guard_->on_payload(message) : guard_->on_header(message);
   switch (result) {
     case verdict::await_payload:
-      header_ = input;
+      header_.assign(message.begin(), message.end());
       holds_header_ = true;
       stream_.configure_read(receive_policy::exactly(guard_->payload_bytes()));
       return true;
@@ -135,10 +144,11 @@ bool connection::consume(caf::execution_unit* loop, const void* bytes,
     case verdict::deliver:
       break;
   }
-  if (is_payload && deliver_burst({input.data(), size})) {
+  if (is_payload && deliver_burst(message)) {
     stream_.configure_read(receive_policy::exactly(header_.size()));
     return true;
   }
+  fill_input();
   if (is_payload) {
     input.swap(header_);
     if (!scribe::consume(loop, input.data(), input.size()))
