@@ -12,8 +12,7 @@
 namespace covey::runtime {
 
 void offset_thread_heap() {
-  constexpr size_t largest_small_block = 8 << 10;
-  constexpr size_t largest_block = 112 << 10;
+  constexpr size_t largest_block = 8 << 10;
   // 64 KB divided by the golden ratio, so successive offsets are far apart.
   constexpr uint16_t step = 40'503;
   static std::atomic<uint16_t> next_offset{step};
@@ -22,9 +21,7 @@ void offset_thread_heap() {
   for (size_t size = 16; size <= largest_block; size = mi_good_size(size + 1)) {
     // Leaves room in the page for the blocks that are used.
     auto offset = size_t{next_offset.fetch_add(step)} * 7 / 8;
-    // Larger blocks are the buffers of batches, of which the start is used
-    // most.
-    for (auto n = size <= largest_small_block ? offset / size : 1; n > 0; --n)
+    for (auto n = offset / size; n > 0; --n)
       if (mi_malloc(size) == nullptr)
         return;
   }
