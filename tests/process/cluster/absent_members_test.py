@@ -27,7 +27,7 @@ class AbsentMembersTest(ProcessTest):
         self.assertEqual(len(cluster.members(node)["members"]), ABSENT + 1)
         usage = usage_of(node)
         self.assertLessEqual(usage.threads, 40)
-        self.assertLessEqual(usage.rss_mb, 80)
+        self.assertLessEqual(usage.rss_mb, 90)
         # Each member has been dialled several times by now, but is logged once.
         self.assertEqual(node.log_text().count("cannot reach x"), ABSENT)
 

@@ -43,7 +43,10 @@ class OpeningTest(ProcessTest):
         n1 = cluster["n1"]
         self.refused(self.limited(n1, "--nofile=12"), 1, "ulimit -n")
         # With a little more, WiredTiger crashes on Debian 13 when it cannot start its threads.
-        self.refused(self.limited(n1, "--as=80000000"), 70, "free system resources")
+        outcome = self.limited(n1, "--as=80000000")
+        self.refused(outcome, 70)
+        # The size of the program decides which thread is the first that cannot start.
+        self.assertRegex(outcome.err, "free system resources|raise the process limits")
         self.check_untouched(cluster)
 
     def test_a_stopped_node_tells_whether_its_store_is_sound(self):
