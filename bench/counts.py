@@ -44,20 +44,20 @@ BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
     (1, "lww", "SET", "trickle"): {
         "commits": 0.42, "peer_sends": 0.9, "wake_ups": 3.6, "syscalls": 11},
     (1, "lww", "SET", "batch"): {
-        "instructions": 36_000, "misses": 395, "clock_reads": 4, "syscalls": 3.7},
-    (1, "lww", "SET", "pipeline"): {"instructions": 27_300, "clock_reads": 0.5},
+        "instructions": 35_000, "misses": 350, "clock_reads": 4, "syscalls": 3.7},
+    (1, "lww", "SET", "pipeline"): {"instructions": 27_000, "clock_reads": 0.5},
     (1, "lww", "SET", "large"): {"instructions": 92_000},
     (1, "lww", "GET", "alone"): {"instructions": 47_000, "messages": 9},
     (1, "lww", "GET", "batch"): {
-        "instructions": 16_300, "misses": 60, "clock_reads": 2.6, "syscalls": 2.9},
-    (1, "lww", "GET", "pipeline"): {"instructions": 12_400, "clock_reads": 0.4},
+        "instructions": 16_000, "misses": 60, "clock_reads": 2.6, "syscalls": 2.9},
+    (1, "lww", "GET", "pipeline"): {"instructions": 12_000, "clock_reads": 0.4},
     (1, "lww", "GET", "large"): {"instructions": 23_000},
     (1, "lww", "INCR", "batch"): {"instructions": 141_000},
     (1, "linearizable", "SET", "alone"): {"commits": 2.3},
     (1, "linearizable", "SET", "trickle"): {
         "commits": 0.32, "peer_sends": 0.8, "wake_ups": 3.1, "syscalls": 9.8},
     (1, "linearizable", "SET", "batch"): {
-        "instructions": 22_000, "misses": 315, "clock_reads": 5.5, "commits": 0.11},
+        "instructions": 21_000, "misses": 270, "clock_reads": 5.5, "commits": 0.11},
     (1, "linearizable", "SET", "pipeline"): {"instructions": 11_500},
     (1, "linearizable", "SET", "large"): {"instructions": 120_000},
     (1, "linearizable", "GET", "alone"): {"peer_sends": 2.1, "wake_ups": 3.3},
