@@ -405,7 +405,8 @@ CAF_TEST(without fsync a flush syncs after a quarter of a log file) {
   std::string value((options.engine.log_file_mb << 20) / 4, 'v');
   for (int i = 0; i < 3; ++i) {
     writer->begin();
-    writer->put(0, "key", value);
+    // A full memtable would sync, too.
+    writer->put(system_table, "key", value);
     CAF_REQUIRE(writer->commit() == status::ok);
     CAF_CHECK(x->engine().flush());
   }
