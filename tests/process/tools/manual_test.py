@@ -21,7 +21,7 @@ from tests.harness.programs import BIN, COVEYD, ROOT, run_program
 
 DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203", "8000", "8001", "8002"
 MAKE_REDIS_PORTS = "7111", "7112", "7113", "7379", "7380", "7381"
-# The tutorial syncs hundreds of times, on a disk that it may share with a build.
+# Far above the usual 20 s of the tutorial, so that a slow machine does not fail the test.
 SESSION_SECONDS = 300
 # It needs packages from npm, so it has a test of its own.
 REGIONS_PAGE = ROOT / "docs/tutorial/three-data-centres.md"
