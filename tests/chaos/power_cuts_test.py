@@ -124,6 +124,8 @@ class PowerCutsTest(PowerLossCase):
         # After a crash, a node recovers from writes that are only in the page cache.
         self.run_until("sync", "WiredTigerLog.*", 1, *self.cluster)
         self.cluster.kill_all()
+        for node in self.cluster:
+            node.disk.cancel_kill()
         self.stop_load()
         self.assertEqual(self.restart_and_read(), {})
         self.check_power_cut("lost")

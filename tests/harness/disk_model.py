@@ -93,6 +93,10 @@ class ModelDisk:
         self.model.mkdir(exist_ok=True)
         (self.model / "kill-at").write_text(f"{call} {name} {count}")
 
+    def cancel_kill(self) -> None:
+        """Otherwise `kill_at` holds until it has killed a process, or until the next cut."""
+        (self.model / "kill-at").unlink(missing_ok=True)
+
     def ignore_syncs(self) -> None:
         """Until the next cut, which then loses everything that was not synced."""
         self.model.mkdir(exist_ok=True)
