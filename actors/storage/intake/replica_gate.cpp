@@ -73,7 +73,8 @@ void replica_gate::publish_epoch() const {
     return errc::unknown_keyspace;
   if (op.slot >= core::slot_count)
     return errc::bad_message;
-  if (op.deadline_us < now_us)
+  if (op.deadline_us < now_us
+      && !is_planted(config.planted, planted_bug::ignore_deadline))
     return errc::deadline_expired;
   if (is_stale(op, *view, *ks))
     return errc::stale_epoch;
