@@ -226,16 +226,22 @@ class DiskSpaceTest(SplitCase):
             node.start()
             self.cluster.wait_until_whole()
 
-        def status():
-            return self.done(self.cluster.covey("status")).decode()
+        def status(via="n1"):
+            return self.done(self.cluster.covey("status", via=via)).decode()
+
+        def is_cancelled_for_room():
+            """Only the leader knows the reason, and the restart may still move the leader."""
+            cancelled = self.split()
+            self.assertEqual(cancelled.code, 5, cancelled)
+            return "n3 has 0 MB above its reserve" in cancelled.err
 
         restart(shutil.disk_usage(node.data).free * 7 // 5 >> 20)
+        for name in self.cluster.nodes:
+            wait_until(lambda: "disk full" in status(name), WAIT_SECONDS, "gossip brings the room")
         self.alter("--splits", "auto", "--split-mb", 1)
         wait_until(lambda: "the split waits" in status(), WAIT_SECONDS, "the status says why")
+        wait_until(is_cancelled_for_room, WAIT_SECONDS, "the command says why")
         self.assertEqual(self.first_slots(), [0])
-        cancelled = self.split()
-        self.assertEqual(cancelled.code, 5, cancelled)
-        self.assertIn("n3 has 0 MB above its reserve", cancelled.err)
         self.alter("--splits", "manual")
         restart(1)
         wait_until(lambda: self.split().code == 0, WAIT_SECONDS, "the split fits")
