@@ -24,6 +24,7 @@ bool open_port_socket(const node_config& config, const Section& at,
   out.socket_owner.emplace(*socket);
   out.client_answer_bytes = config.limits.client_answer_mb << 20;
   out.max_clients = at.clients;
+  out.connection_group = config.runtime.connection_group;
   out.login_timeout = config.security.login_timeout;
   out.idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());

@@ -9,14 +9,18 @@
 namespace covey::runtime {
 
 port_acceptor::port_acceptor(worker_actors brokers, const port_config& config,
-                             uint16_t member)
+                             const node_context_ptr& node)
   : brokers_(std::move(brokers)), max_clients_(config.max_clients),
     max_with_extras_(
       config.takes_extra_clients
         ? core::user_accounts::connections_of_all_users(max_clients_)
         : max_clients_),
-    balance_(static_cast<uint32_t>(brokers_.by_worker.size())),
-    last_id_(uint64_t{member} << 40) {}
+    balance_(static_cast<uint32_t>(brokers_.by_worker.size()),
+             {config.connection_group,
+              [node](uint32_t worker) {
+                return node->statistics.worker_permille.at(worker).load();
+              }}),
+    last_id_(uint64_t{node->self} << 40) {}
 
 void port_acceptor::accept(int socket) {
   auto chosen = balance_.assign();

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/node_context.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
 #include "covey/runtime/workers/connection_balance.hpp"
@@ -35,7 +36,7 @@ class port_acceptor {
 public:
   /// Client IDs of different members differ, and fit into 53 bits.
   port_acceptor(worker_actors brokers, const port_config& config,
-                uint16_t member);
+                const node_context_ptr& node);
 
   /// Takes over `socket`.
   void accept(int socket);

@@ -174,7 +174,7 @@ network::middleman_config port_broker::connection_settings() {
 void port_broker::listen(const worker_actors& brokers) {
   auto settings = connection_settings();
   settings.hand_off = [to = std::make_shared<port_acceptor>(
-                         brokers, config_, worker_.node->self)](int socket) {
+                         brokers, config_, worker_.node)](int socket) {
     to->accept(socket);
   };
   if (auto doorman = network::make_shared_doorman(socket_loop(loop_),

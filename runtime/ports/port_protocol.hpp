@@ -31,6 +31,8 @@ struct port_config {
   /// limits.client-answer-mb.
   uint64_t client_answer_bytes = 16 << 20;
   size_t max_clients = 10'000;
+  /// runtime.connection-group.
+  uint32_t connection_group = 1;
   /// Whether the protocol is also offered clients with `is_extra`.
   bool takes_extra_clients = false;
   /// 0: clients may be silent for as long as they like.

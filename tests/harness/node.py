@@ -70,12 +70,18 @@ class Node:
             f"--{knob}={value}" for knob, value in knobs.items()
         ]
 
+    def worker_variables(self) -> dict[str, str]:
+        """Without groups, even the few connections of a test are on different workers."""
+        if self.workers == 0 or "COVEYD_RUNTIME_WORKERS" in os.environ:
+            return {}
+        return {"COVEYD_RUNTIME_WORKERS": str(self.workers), "COVEYD_RUNTIME_CONNECTION_GROUP": "1"}
+
     def start(self, *flags):
         assert self.process is None, f"{self.name} runs already"
         with open(self.log, "ab") as log:
             self.log_start = log.tell()
             command = self.command()
-            workers = {"COVEYD_RUNTIME_WORKERS": str(self.workers)} if COVEYD in command else {}
+            workers = self.worker_variables() if COVEYD in command else {}
             # The nodes go when the test is killed, too.
             self.process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", *command, *flags],

@@ -38,6 +38,24 @@ CAF_TEST(a new connection goes to the worker with the fewest) {
     CAF_CHECK_EQUAL(connections.size(), 4U);
 }
 
+CAF_TEST(connections stay together until their group is complete or busy) {
+  std::vector<uint32_t> permille(3);
+  connection_balance balance{3, {4, [&permille](uint32_t worker) {
+                                   return permille.at(worker);
+                                 }}};
+  std::vector<connection_balance::assignment> open;
+  auto connect = [&](int count) {
+    std::string workers;
+    for (auto i = 0; i < count; ++i)
+      workers += std::to_string(open.emplace_back(balance.assign()).worker);
+    return workers;
+  };
+  CAF_CHECK_EQUAL(connect(6), "000011");
+  permille[1] = 900;
+  CAF_CHECK_EQUAL(connect(6), "222211");
+  CAF_CHECK_EQUAL(connect(3), "201");
+}
+
 CAF_TEST(one blocked loop makes the node count as blocked) {
   std::function<void()> held;
   loop_monitor monitor;

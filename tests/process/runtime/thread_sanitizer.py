@@ -61,6 +61,7 @@ class Races(ProcessTest):
         for node, workers in zip(self.cluster, [2, 3, 3]):
             node.knobs |= {
                 "runtime.workers": workers,
+                "runtime.connection-group": 1,
                 "runtime.idle-poll-us": 0,
                 "redis.port": PORT_POOL.take(),
                 "redis.databases": json.dumps(list(DATABASES)),
