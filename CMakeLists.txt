@@ -116,10 +116,10 @@ string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/"
   "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
-  "client/(backup|command|dynamodb|import|migration)/"
+  "client/(backup|command|description|dynamodb|import|migration)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/)"
-  "runtime/(allocator_watch|control_groups|disk_repair|logging|node\\.|security|systemd|warning)")
+  "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning)")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 # A sanitizer build has the same ones, so that it finds no missing include that a release build hides.
@@ -238,7 +238,7 @@ if(NOT COVEY_FUZZ)
   add_custom_target(covey_generated DEPENDS ${generated})
   add_dependencies(covey_generated covey_commit)
   set_source_files_properties(${generated} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  file(GLOB sources CONFIGURE_DEPENDS messages/*.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS messages/*.cpp messages/ini/*.cpp)
   covey_library(messages ${sources} ${generated}
                 LINKS covey_core protobuf::libprotobuf ${CAF_CORE} ${CAF_IO})
   target_include_directories(covey_messages SYSTEM PUBLIC
@@ -302,7 +302,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   endif()
 
   file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp
-       client/import/*.cpp client/migration/*.cpp)
+       client/description/*.cpp client/import/*.cpp client/migration/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
   covey_library(command ${sources}
                 LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>

@@ -120,6 +120,9 @@ uint64_t caller_directory::add(connection x) {
   if (!entry.identity) {
     entry.identity = make_caller(std::move(who), std::move(x.address));
     entry.port = x.port;
+    if (on_certificate && !entry.identity->who.name().empty()
+        && !is_id_of_node(x.process))
+      on_certificate(*entry.identity);
   }
   entry.is_impostor = entry.is_impostor || is_impostor;
   entry.connections.emplace(++last_number_, std::move(x.close));

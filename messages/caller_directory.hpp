@@ -92,6 +92,10 @@ public:
            && id != 0;
   }
 
+  /// Called for each client process that connects with a certificate, with the
+  /// directory locked. Set it before the port opens.
+  std::function<void(const caller&)> on_certificate;
+
   /// The only actors that clients may send to. The gateways are by worker.
   std::atomic<caf::actor_id> supervisor_id{0};
   std::array<std::atomic<caf::actor_id>, core::max_workers> gateway_ids{};

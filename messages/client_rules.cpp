@@ -64,12 +64,13 @@ std::string refusal(const caller& by, const wire::KeyspaceRequest& in) {
   auto moves_data = in.together() || in.cancel() || in.has_split()
                     || in.has_merge()
                     || (in.alter() && !in.replication().empty());
-  // Quotas protect the other keyspaces from this one's users.
+  // Quotas and ports also concern the users of other keyspaces.
   const auto& all = core::keyspace_options();
-  auto sets_quota = std::any_of(all.begin(), all.end(), [&in](const auto& x) {
-    return x.rules.is_quota && find_option(in, x);
-  });
-  return moves_data || sets_quota
+  auto affects_others
+    = std::any_of(all.begin(), all.end(), [&in](const auto& x) {
+        return x.rules.needs_admin && find_option(in, x);
+      });
+  return moves_data || affects_others
            ? refusal(by, cluster_role::admin)
            : refusal(by, keyspace_right::admin, in.name());
 }

@@ -160,12 +160,27 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   return added;
 }
 
+wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
+                                               const core::epoch& now) {
+  auto members
+    = std::count_if(now.members.begin(), now.members.end(), core::holds_slots);
+  if (in.alter() || !in.replication().empty())
+    return in;
+  auto policy = core::parse_policy(in.policy());
+  if (policy == core::conflict_policy::linearizable)
+    in.set_replication(std::to_string(std::min<long>(members, 3)));
+  else if (policy == core::conflict_policy::cache)
+    in.set_replication("1");
+  return in;
+}
+
 uint32_t format_needed_by(const wire::UserRequest& in) {
   auto has_tables = std::any_of(in.grants().begin(), in.grants().end(),
                                 [](const wire::Grant& x) {
                                   return core::names_tables(x.keyspace());
                                 });
-  auto has_keys = in.has_new_key() || !in.dropped_keys().empty();
+  auto has_keys = in.has_new_key() || !in.dropped_keys().empty()
+                  || in.verb() == wire::UserRequest::REPLACE;
   return core::format_of(has_tables || has_keys ? core::feature::access_keys
                                                 : core::feature::users);
 }

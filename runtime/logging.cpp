@@ -1,13 +1,18 @@
 #include "covey/runtime/logging.hpp"
 
+#include "covey/core/base/utc_text.hpp"
+
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
+#include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <exception>
 #include <filesystem>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <sys/stat.h>
 #include <utility>
 
@@ -35,14 +40,49 @@ spdlog::level::level_enum to_spdlog(log_level x) {
 
 constexpr const char* pattern = "%Y-%m-%dT%H:%M:%S.%e%z %^%l%$ %v";
 
-/// Where the lines go, and the file, if it is one.
-struct destination {
-  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks;
-  std::string file;
-  /// What others may do with files that are made now.
-  mode_t mode = 0;
+class json_formatter final : public spdlog::formatter {
+public:
+  void format(const spdlog::details::log_msg& x,
+              spdlog::memory_buf_t& out) override {
+    json_line line{static_cast<uint64_t>(x.time.time_since_epoch()
+                                         / std::chrono::microseconds{1})};
+    auto level = spdlog::level::to_string_view(x.level);
+    line.add("level", std::string{level.data(), level.size()});
+    line.add("message", std::string{x.payload.data(), x.payload.size()});
+    auto text = line.text() + '\n';
+    out.append(text.data(), text.data() + text.size());
+  }
+  std::unique_ptr<formatter> clone() const override {
+    return std::make_unique<json_formatter>();
+  }
 };
-destination current;
+
+/// Where the lines of one log go.
+struct destination {
+  /// Empty for `standard_stream`.
+  std::string file;
+  spdlog::sink_ptr standard_stream;
+  std::unique_ptr<spdlog::formatter> formatter;
+  /// Of a new file. The process's umask suits only the store's files.
+  mode_t mode = 0;
+  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks
+    = std::make_shared<spdlog::sinks::dist_sink_mt>();
+  std::shared_ptr<spdlog::logger> logger{};
+
+  /// Throws if the file cannot be written.
+  void open() const {
+    auto is_new = !file.empty() && !std::filesystem::exists(file);
+    auto sink = file.empty()
+                  ? standard_stream
+                  : std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
+    sink->set_formatter(formatter->clone());
+    if (is_new)
+      ::chmod(file.c_str(), mode);
+    sinks->set_sinks({std::move(sink)});
+  }
+};
+destination ordinary_destination;
+destination audit_destination;
 
 mode_t mode_of_new_files() {
   auto mask = ::umask(0);
@@ -50,51 +90,89 @@ mode_t mode_of_new_files() {
   return 0666 & ~mask;
 }
 
-spdlog::sink_ptr make_sink(const std::string& file) {
-  if (file.empty())
-    return std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
-  return std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
+/// Returns an error, or else replaces `current`.
+std::string start_destination(const char* setting, destination next,
+                              destination& current) {
+  auto label = setting + (" = \"" + next.file) + "\" ";
+  if (std::error_code ignored;
+      std::filesystem::is_directory(next.file, ignored))
+    return label + "is a directory: specify a file";
+  try {
+    next.open();
+  } catch (const std::exception& e) {
+    return label + "cannot be written: " + e.what();
+  }
+  next.logger = std::make_shared<spdlog::logger>("covey", next.sinks);
+  next.logger->flush_on(spdlog::level::info);
+  current = std::move(next);
+  return {};
+}
+
+void reopen_destination(const char* name, const destination& x) {
+  if (x.file.empty())
+    return;
+  try {
+    x.open();
+    spdlog::info("node: reopened the {} file", name);
+  } catch (const std::exception& e) {
+    spdlog::error(
+      "node: cannot reopen the {} file; still writing to the old file: {}",
+      name, e.what());
+  }
 }
 
 } // namespace
 
-std::string start_logging(log_level level, const std::string& file) {
-  std::error_code ignored;
-  if (!file.empty() && std::filesystem::is_directory(file, ignored))
-    return "log.file = \"" + file + "\" is a directory: specify a file";
-  try {
-    auto sinks = std::make_shared<spdlog::sinks::dist_sink_mt>();
-    sinks->add_sink(make_sink(file));
-    auto logger = std::make_shared<spdlog::logger>("covey", sinks);
-    logger->set_level(to_spdlog(level));
-    logger->set_pattern(pattern);
-    logger->flush_on(spdlog::level::info);
-    spdlog::set_default_logger(std::move(logger));
-    current = {std::move(sinks), file, mode_of_new_files()};
-    return {};
-  } catch (const std::exception& e) {
-    return "log.file = \"" + file + "\" cannot be written: " + e.what();
+json_line::json_line(uint64_t date_us)
+  : text_(fmt::format(
+    R"({{"time":"{}.{:03}Z")",
+    core::utc_text(static_cast<std::time_t>(date_us / 1'000'000), "%FT%T"),
+    date_us / 1000 % 1000)) {}
+
+void json_line::add(const char* name, const std::string& value) {
+  text_
+    += fmt::format(R"(,"{}":{})", name,
+                   nlohmann::json(value).dump(
+                     -1, ' ', true, nlohmann::json::error_handler_t::replace));
+}
+
+void json_line::add(const char* name, uint64_t value) {
+  text_ += fmt::format(R"(,"{}":{})", name, value);
+}
+
+std::string start_logging(log_level level, const std::string& file,
+                          log_format format) {
+  destination next{
+    file, std::make_shared<spdlog::sinks::stderr_color_sink_mt>(),
+    std::make_unique<spdlog::pattern_formatter>(pattern), mode_of_new_files()};
+  if (format == log_format::json)
+    next.formatter = std::make_unique<json_formatter>();
+  auto error
+    = start_destination("log.file", std::move(next), ordinary_destination);
+  if (error.empty()) {
+    ordinary_destination.logger->set_level(to_spdlog(level));
+    spdlog::set_default_logger(ordinary_destination.logger);
   }
+  return error;
+}
+
+std::string start_audit_log(const std::string& file) {
+  return start_destination("log.audit-file",
+                           {file == "-" ? "" : file,
+                            std::make_shared<spdlog::sinks::stdout_sink_mt>(),
+                            std::make_unique<spdlog::pattern_formatter>("%v"),
+                            mode_of_new_files() & 0640},
+                           audit_destination);
+}
+
+void write_audit_line(const std::string& line) {
+  if (audit_destination.logger)
+    audit_destination.logger->info("{}", line);
 }
 
 void reopen_log() {
-  if (current.file.empty())
-    return;
-  try {
-    auto is_new = !std::filesystem::exists(current.file);
-    auto sink = make_sink(current.file);
-    sink->set_pattern(pattern);
-    // The store's files are made for its owner alone, the log is not. Whoever
-    // has made it already has said whose it is.
-    if (is_new)
-      ::chmod(current.file.c_str(), current.mode);
-    current.sinks->set_sinks({std::move(sink)});
-    spdlog::info("node: reopened the log file");
-  } catch (const std::exception& e) {
-    spdlog::error(
-      "node: cannot reopen the log file; still writing to the old file: {}",
-      e.what());
-  }
+  reopen_destination("log", ordinary_destination);
+  reopen_destination("audit log", audit_destination);
 }
 
 } // namespace covey::runtime

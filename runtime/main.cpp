@@ -300,7 +300,10 @@ int main(int argc, char** argv) {
     return 0;
   }
   const auto& config = *parsed.config;
-  auto error = covey::runtime::start_logging(config.log.level, config.log.file);
+  auto error = covey::runtime::start_logging(config.log.level, config.log.file,
+                                             config.log.format);
+  if (error.empty() && !config.log.audit_file.empty())
+    error = covey::runtime::start_audit_log(config.log.audit_file);
   if (!error.empty())
     return fail(error);
   // What the engine stores is for its owner alone, wherever the directory is.

@@ -5,6 +5,7 @@
 #include "covey/actors/scaling/program_runner.hpp"
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/network/knocker.hpp"
+#include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/config/config_memory.hpp"
 #include "covey/runtime/config/ignored_settings.hpp"
 #include "covey/runtime/dynamodb/dynamodb_port.hpp"
@@ -81,6 +82,32 @@ void plan_memory_of(node_config& config, const core::epoch& epoch) {
     spdlog::info("node: {}", summary);
   if (auto warning = memory_warning(config); !warning.empty())
     spdlog::warn("node: {}", warning);
+}
+
+void attach_audit_log(node_context& node) {
+  node.hooks.on_audit =
+    [log = std::make_shared<audit_log>(node.me().name)](const audit_entry& x) {
+      if (auto line = log->line_for(x, wall_us()); !line.empty())
+        write_audit_line(line);
+    };
+  node.cluster.callers.on_certificate
+    = [write = node.hooks.on_audit](const caller& x) {
+        write({audit_entry::kind::login, "native", x.who.name(), x.address,
+               "certificate"});
+      };
+}
+
+void warn_of_settings(const node_config& config, const core::epoch& epoch) {
+  auto lines
+    = ignored_settings(config.listed_keyspaces, epoch, config.written_settings);
+  auto ports = configured_ports(config);
+  for (auto& x : core::port_problems(epoch, ports))
+    lines.push_back(std::move(x.text));
+  lines.push_back(
+    core::shared_keyspace_warning(core::served_keyspaces(epoch, ports)));
+  for (const auto& line : lines)
+    if (!line.empty())
+      spdlog::warn("node: {}", line);
 }
 
 } // namespace
@@ -204,6 +231,9 @@ void node::impl::start_actors(node_events events) {
   context->cluster.addresses.listed = config.listed;
   for (const auto& x : config.join)
     context->cluster.addresses.unnamed.push_back({{}, x.host, x.port});
+  context->ports = configured_ports(config);
+  if (!config.log.audit_file.empty())
+    attach_audit_log(*context);
   context->redis_port = config.redis.port;
   context->announced_redis_host = config.redis.announce_address;
   context->announced_redis_port = announced_port(config.redis);
@@ -390,9 +420,7 @@ node::start(const node_config& config, node_events events,
     return nullptr;
   }
   note_epoch(config, x->seed_hash(), *x->first_epoch);
-  for (const auto& line :
-       ignored_settings(config.listed_keyspaces, *x->first_epoch))
-    spdlog::warn("node: {}", line);
+  warn_of_settings(config, *x->first_epoch);
   x->sys = std::make_unique<caf::actor_system>(x->caf_settings);
   x->workers
     = std::make_unique<worker_loops>(*x->sys, x->config.runtime.workers);

@@ -19,7 +19,8 @@ uint64_t authenticator_state::now_ms() const {
 
 void authenticator_state::log_failure(const login_attempt& x,
                                       core::login_outcome outcome) {
-  ++node_->worker.counters.failed_logins;
+  node_->audit({audit_entry::kind::failed_login, x.port, x.user, x.address,
+                to_string(outcome)});
   if (!log_lines_.allows({}, now_ms()))
     return;
   log_lines_.charge({}, now_ms());
@@ -44,6 +45,9 @@ void authenticator_state::check(login_attempt x, result_handler done) {
                  next = std::move(done)](const core::login_result& result) {
     if (result.outcome != core::login_outcome::accepted)
       log_failure(attempt, result.outcome);
+    else
+      node_->audit({audit_entry::kind::login, attempt.port, attempt.user,
+                    attempt.address, "password"});
     next(result);
   };
   if (decision.result)

@@ -3,7 +3,6 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/user_changes.hpp"
 #include "covey/actors/node/clients/client_labels.hpp"
-#include "covey/actors/node/request_latencies.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
@@ -23,12 +22,11 @@ namespace covey {
 
 namespace {
 
-/// Ends a request that has needed the right `admin`.
-template <class... Values>
-void audit(const node_context& node, const char* pattern,
-           const Values&... values) {
-  auto line = fmt::format(fmt::runtime(pattern), values...);
-  end_request(node, nullptr, {std::nullopt, errc::none, line});
+void audit(const node_context& node, const caller& by, std::string line,
+           const char* outcome = "done") {
+  node.log->info("admin: {}", line);
+  node.audit({audit_entry::kind::admin, "native", by.who.name(), by.address,
+              std::move(line), outcome});
 }
 
 /// Beyond this limit, replies are sent without size estimates.
@@ -135,10 +133,13 @@ wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
   if (node.cluster.moves.set_mb_per_s.exchange(rate) == rate)
     return out;
   if (rate == 0)
-    audit(node, "rebalancing rate reset to the configured value by {}",
-          by.describe());
+    audit(node, by,
+          fmt::format("rebalancing rate reset to the configured value by {}",
+                      by.describe()));
   else
-    audit(node, "rebalancing rate set to {} MB/s by {}", rate, by.describe());
+    audit(node, by,
+          fmt::format("rebalancing rate set to {} MB/s by {}", rate,
+                      by.describe()));
   return out;
 }
 
@@ -165,7 +166,8 @@ caf::result<Reply> admin_state::if_permitted(const Request& in, Serve serve) {
   auto why = refusal(*sender_, in);
   if (why.empty())
     return serve();
-  ++node_->worker.counters.denied_requests;
+  node_->audit({audit_entry::kind::refusal, "native", sender_->who.name(),
+                sender_->address, Request::descriptor()->name() + ": " + why});
   if (refusal_lines_.allows({}, now_ms())) {
     refusal_lines_.charge({}, now_ms());
     node_->log->warn("access: refused a {} of {}: {}",
@@ -216,7 +218,8 @@ admin_state::record_backup(const wire::StatusRequest& in) {
     finish(false);
     return to;
   }
-  audit(*node_, "backup completed by {}", sender_->describe());
+  audit(*node_, *sender_,
+        fmt::format("backup completed by {}", sender_->describe()));
   self_
     ->request(surveyor_, backup_record_timeout,
               completed_backup{in.completed_backup()})
@@ -284,16 +287,19 @@ void admin_state::propose(
                           + keeper_timeout_margin;
   epoch_proposal proposal{std::get<core::epoch_change>(std::move(plan)),
                           dry_run, terms.deadline_us};
-  auto finish = [this, done, dry_run,
-                 by = sender_->describe()](const epoch_outcome& outcome) {
-    if (!dry_run && outcome.code == errc::none)
-      audit(*node_, "epoch {}.{} by {}: {}", outcome.id.generation,
-            outcome.id.number, by, outcome.plan);
-    else if (!dry_run && outcome.code != errc::change_refused)
-      audit(*node_, "a change by {} failed or is undecided: {}", by,
-            outcome.text);
-    done(outcome);
-  };
+  auto finish
+    = [this, done, dry_run, by = sender_](const epoch_outcome& outcome) {
+        if (!dry_run && outcome.code == errc::none)
+          audit(*node_, *by,
+                fmt::format("epoch {}.{} by {}: {}", outcome.id.generation,
+                            outcome.id.number, by->describe(), outcome.plan));
+        else if (!dry_run && outcome.code != errc::change_refused)
+          audit(*node_, *by,
+                fmt::format("a change by {} failed or is undecided: {}",
+                            by->describe(), outcome.text),
+                "unknown");
+        done(outcome);
+      };
   self_->request(keeper_, timeout, std::move(proposal))
     .then(finish, [finish](const caf::error&) {
       finish(epoch_failure(
@@ -369,6 +375,19 @@ admin_state::change_users(const wire::UserRequest& in,
     to.deliver(list_users(in, *sender_, view_->epoch().access));
     return to;
   }
+  if (in.verb() == wire::UserRequest::EXPORT) {
+    audit(*node_, *sender_,
+          "configuration and secrets read by " + sender_->describe());
+    auto is_current = [this] {
+      return !awaits_view(cluster())
+             && !awaits_version(core::feature{core::newest_epoch_format},
+                                cluster());
+    };
+    once_ready(is_current, terms, [this, in, to]() mutable {
+      to.deliver(export_configuration(in, *sender_, cluster()));
+    });
+    return to;
+  }
   auto finish
     = [this, to, connection, id = in.id()](const epoch_outcome& outcome) {
         wire::UserReply reply;
@@ -415,6 +434,11 @@ void admin_state::propose_keyspace_change(
     reply.set_id(in.id());
     to_wire(outcome, reply);
     add_dry_run_warnings(in, outcome, reply);
+    if (in.dry_run() && outcome.before && outcome.made)
+      for (const auto& line :
+           core::judge_ports(*outcome.before, *outcome.made, node_->ports)
+             .warnings)
+        reply.add_warnings(line);
     const auto* ks = outcome.made && !in.dry_run()
                        ? outcome.made->find_keyspace(in.name())
                        : nullptr;
@@ -474,8 +498,9 @@ admin_state::change_members(const wire::MemberRequest& in,
 admin_state::promise<wire::RepairReply>
 admin_state::repair(const wire::RepairRequest& in) {
   if (std::exchange(last_repair_run_, in.run()) != in.run())
-    audit(*node_, "repair of slots {} to {} by {}", in.first_slot(),
-          in.last_slot(), sender_->describe());
+    audit(*node_, *sender_,
+          fmt::format("repair of slots {} to {} by {}", in.first_slot(),
+                      in.last_slot(), sender_->describe()));
   auto to = self_->make_response_promise<wire::RepairReply>();
   auto refuse = [to, id = in.id()](const caf::error&) mutable {
     to.deliver(admin_error<wire::RepairReply>(

@@ -40,22 +40,6 @@ core::feature_support support_in(const cluster_snapshot& cluster,
     });
 }
 
-/// A new linearizable keyspace has three replicas, or one on each member. A new
-/// cache has one.
-wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
-                                               const core::epoch& now) {
-  auto members
-    = std::count_if(now.members.begin(), now.members.end(), core::holds_slots);
-  if (in.alter() || !in.replication().empty())
-    return in;
-  auto policy = core::parse_policy(in.policy());
-  if (policy == core::conflict_policy::linearizable)
-    in.set_replication(std::to_string(std::min<long>(members, 3)));
-  else if (policy == core::conflict_policy::cache)
-    in.set_replication("1");
-  return in;
-}
-
 /// Empty if the keyspace's partitions can probably be closed at once. A closing
 /// keyspace serves nothing, so it should not have to wait for any of them.
 std::string why_not_closable(const core::placed_keyspace& ks,
@@ -157,6 +141,14 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
     refusal.is_unchanged = draft.is_unchanged;
     return {std::move(refusal), effect, awaits_partitions};
   }
+  error
+    = core::judge_ports(cluster.view.epoch(), *draft.next, cluster.node.ports)
+        .refusal;
+  if (!error.empty())
+    return {epoch_failure(errc::change_refused, error)};
+  // After the reply, a client can use the port on any node.
+  if (in.has_serves() && effect == keyspace_effect::none)
+    effect = keyspace_effect::changes_admission;
   auto needs = core::feature{core::format_of(*draft.next)};
   if (error = why_unsupported(needs, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
@@ -165,9 +157,10 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
 }
 
 bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster) {
-  if (x.needs)
-    return awaits_version(*x.needs, cluster);
-  // The keeper replies to a change before the view of its epoch is built.
+  return x.needs ? awaits_version(*x.needs, cluster) : awaits_view(cluster);
+}
+
+bool awaits_view(const cluster_snapshot& cluster) {
   auto stored = cluster.node.cluster.history();
   return !stored->epochs.empty()
          && cluster.view.id() < stored->epochs.back().id;

@@ -52,4 +52,7 @@ std::optional<core::move_counts> replication_moves(const core::epoch& epoch,
 bool adopted_by_live_members(uint64_t epoch_number,
                              const cluster_snapshot& cluster);
 
+/// The keeper replies to a change before the view of its epoch is built.
+bool awaits_view(const cluster_snapshot& cluster);
+
 } // namespace covey

@@ -258,6 +258,8 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
       row->set_key(x.key);
       row->set_permille(static_cast<uint32_t>(x.share * 1000));
     }
+  for (const auto& x : core::port_problems(epoch, node.ports))
+    out.add_port_problems(x.text);
   add_statistics(cluster, engine, free_member_entries, out);
   return out;
 }

@@ -1,6 +1,7 @@
 #include "covey/actors/admin/user_changes.hpp"
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -40,6 +41,8 @@ std::optional<user_verb> user_verb_of(const wire::UserRequest& in) {
       return user_verb::enable;
     case wire::UserRequest::DISABLE:
       return user_verb::disable;
+    case wire::UserRequest::REPLACE:
+      return user_verb::replace;
     default:
       return std::nullopt;
   }
@@ -92,6 +95,27 @@ wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
   return out;
 }
 
+wire::UserReply export_configuration(const wire::UserRequest& in,
+                                     const caller& by,
+                                     const cluster_snapshot& cluster) {
+  wire::UserReply reply;
+  reply.set_id(in.id());
+  auto& out = *reply.mutable_configuration();
+  out.set_epoch(core::encode(cluster.view.epoch()));
+  auto format = core::newest_epoch_format;
+  while (!why_unsupported(core::feature{format}, cluster).empty())
+    --format;
+  out.set_common_format(format);
+  const auto& ports = cluster.node.ports;
+  *out.mutable_databases() = {ports.databases.begin(), ports.databases.end()};
+  out.set_memcached(ports.memcached);
+  out.set_dynamodb(ports.dynamodb);
+  out.set_by_password(!by.who.login.user.empty());
+  if (!by.who.is_node() || out.by_password())
+    out.set_user(by.who.name());
+  return reply;
+}
+
 change_plan plan_user_change(const wire::UserRequest& in,
                              const cluster_snapshot& cluster) {
   auto what = user_verb_of(in);
@@ -102,13 +126,22 @@ change_plan plan_user_change(const wire::UserRequest& in,
       = why_unsupported(core::feature{format_needed_by(in)}, cluster);
       !error.empty())
     return epoch_failure(errc::change_refused, error);
-  if (what == user_verb::enable
+  auto change = user_change_of(in, *what);
+  if (what == user_verb::replace) {
+    auto policy = core::decode_policy(in.policy());
+    if (!policy)
+      return epoch_failure(errc::change_refused,
+                           "the list of users is invalid");
+    change.replacement = std::move(*policy);
+    change.replaced_hash = in.replaced_hash();
+  }
+  if ((what == user_verb::enable || change.replacement.enforced)
       && cluster.node.worker.peak(&node_counters::dials_with_tls) == 0)
     return epoch_failure(errc::change_refused,
                          "access control needs TLS between the nodes, which "
                          "prove their identity by certificate; set "
                          "security.certificate, key and ca-file first");
-  return core::epoch_change{user_change_of(in, *what)};
+  return core::epoch_change{std::move(change)};
 }
 
 } // namespace covey

@@ -16,4 +16,9 @@ wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
 change_plan plan_user_change(const wire::UserRequest& in,
                              const cluster_snapshot& cluster);
 
+/// The reply to EXPORT, which has secrets.
+wire::UserReply export_configuration(const wire::UserRequest& in,
+                                     const caller& by,
+                                     const cluster_snapshot& cluster);
+
 } // namespace covey

@@ -66,16 +66,21 @@ errc code_of(const api_response& x) {
   return x.status < 500 ? errc::bad_message : errc::unavailable;
 }
 
-/// `client` is the user and the address.
+/// `client` has the user and the address.
 void end_operation(port_host& host, uint32_t keyspace, uint64_t started_us,
-                   const api_response& x, const std::string& client) {
-  std::string audit;
-  if (!x.administered.empty())
-    audit = "DynamoDB operation " + std::string{x.operation} + " on table "
-            + core::printable_text(x.administered, max_logged_name_bytes)
-            + " by " + client;
-  ended_request ended{verb_of(x.operation), code_of(x), audit,
+                   const api_response& x, const audit_entry& client) {
+  ended_request ended{verb_of(x.operation), code_of(x), nullptr,
                       x.operation != "Scan"};
+  std::optional<audit_entry> action;
+  if (!x.administered.empty()) {
+    ended.audit = &action.emplace(client);
+    action->what = audit_entry::kind::admin;
+    action->text
+      = "DynamoDB operation " + std::string{x.operation} + " on table "
+        + core::printable_text(x.administered, max_logged_name_bytes) + " by "
+        + core::credentials{{}, {client.user, {}}}.describe() + " at "
+        + client.address;
+  }
   ended.maybe_written = x.status >= 500;
   host.end_request(keyspace, started_us, ended);
 }
@@ -180,16 +185,23 @@ void dynamodb_session::call_service(const http_request& request,
   auto checked
     = checker_.check(request, host_.users(), context_.keyspace, form_.date_ms);
   if (const auto* refusal = std::get_if<api_response>(&checked)) {
-    // `finish` counts that type.
+    client_.reset();
+    // `finish` records that type. The text of others can quote the request.
     if (refusal->error_type != access_denied)
-      host_.count_denied();
+      host_.audit({audit_entry::kind::refusal,
+                   "dynamodb",
+                   {},
+                   address_,
+                   std::string{refusal->error_type}});
     return finish(*refusal);
   }
   auto& who = std::get<std::shared_ptr<const core::dynamodb::caller>>(checked);
-  if (who != labelled_) {
+  if (who != labelled_ || !client_) {
+    client_ = std::make_shared<const audit_entry>(audit_entry{
+      audit_entry::kind::login, "dynamodb", who->user, address_, "access key"});
+    if (!who->user.empty() && (!labelled_ || labelled_->user != who->user))
+      host_.audit(*client_);
     labelled_ = who;
-    client_ = std::make_shared<const std::string>(
-      core::credentials{{}, {who->user, {}}}.describe() + " at " + address_);
     activity().labels.set(client_label::user, who->user);
     label_with_user_agent(activity().labels, request.header("user-agent"));
   }
@@ -239,7 +251,9 @@ void dynamodb_session::finish(const api_response& x) {
   context_.count_operation(
     operation, x.error_type.empty() ? "ok" : x.error_type, started_us_);
   if (x.error_type == access_denied)
-    host_.count_denied();
+    host_.audit({audit_entry::kind::refusal, "dynamodb",
+                 client_ ? client_->user : "", address_,
+                 std::string{operation} + ": " + x.body});
   if (operation != "unknown") {
     ++activity().requests[static_cast<size_t>(verb_of(operation))];
     if (code_of(x) != errc::none)

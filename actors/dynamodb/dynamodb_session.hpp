@@ -67,7 +67,7 @@ private:
   /// The caller whose first request has set the client's labels.
   std::shared_ptr<const core::dynamodb::caller> labelled_;
   /// That caller and the address, for the log.
-  std::shared_ptr<const std::string> client_;
+  std::shared_ptr<const audit_entry> client_;
   // Of the current request.
   uint64_t number_ = 0;
   uint64_t started_us_ = 0;

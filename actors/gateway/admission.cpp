@@ -190,13 +190,14 @@ errc admission::authorize(const client_op& op, const std::string& keyspace,
   const auto* transact = op.find<client_transact>();
   auto writes
     = op.is<client_write>() && (transact == nullptr || transact->body.writes());
-  text
-    = refusal(*callers.find(sender),
-              writes ? core::keyspace_right::write : core::keyspace_right::read,
-              keyspace);
+  auto by = callers.find(sender);
+  text = refusal(
+    *by, writes ? core::keyspace_right::write : core::keyspace_right::read,
+    keyspace);
   if (text.empty())
     return errc::none;
-  ++node_->worker.counters.denied_requests;
+  node_->audit(
+    {audit_entry::kind::refusal, "native", by->who.name(), by->address, text});
   return errc::permission_denied;
 }
 

@@ -213,16 +213,17 @@ bool memcached_session::run_flush(const protocol::command& x) {
         });
       });
   // The flush is completed and logged even if the client disconnects.
-  auto done
-    = [&port = host(), respond,
-       audit = "Memcached command flush_all on keyspace " + config_.keyspace
-               + " by " + describe_client()](const core::reply& result) {
-        ended_request ended{{}, result.code(), audit};
-        ended.maybe_written
-          = result.is_error() && result.as_failure().maybe_written;
-        port.end_request(0, 0, ended);
-        respond(result);
-      };
+  auto done = [&port = host(), respond,
+               audit = entry_for(
+                 audit_entry::kind::admin,
+                 "Memcached command flush_all on keyspace " + config_.keyspace
+                   + " by " + describe_client())](const core::reply& result) {
+    ended_request ended{{}, result.code(), &audit};
+    ended.maybe_written
+      = result.is_error() && result.as_failure().maybe_written;
+    port.end_request(0, 0, ended);
+    respond(result);
+  };
   if (ks != nullptr && ks->is_cache()) {
     // An epoch also fences the owners that cannot be reached.
     auto or_else_empty = [&port = host(), name = config_.keyspace, delay,

@@ -2,10 +2,10 @@
 
 #pragma once
 
+#include "covey/actors/node/audit_entry.hpp"
 #include "covey/messages/client_operations.hpp"
 
 #include <optional>
-#include <string_view>
 
 namespace covey {
 
@@ -14,7 +14,7 @@ struct ended_request {
   std::optional<client_verb> verb;
   errc code = errc::none;
   /// If it has needed the right `admin`: what was done, and by whom.
-  std::string_view audit{};
+  const audit_entry* audit = nullptr;
   /// False if the duration depends on the request's size or on other clients.
   bool reflects_load = true;
   /// False if the gateway has rejected it on arrival.

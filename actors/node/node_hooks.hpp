@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/audit_entry.hpp"
 #include "covey/core/base/uuid.hpp"
 
 #include <cstdint>
@@ -30,6 +31,8 @@ struct node_hooks {
   std::function<void(uint32_t format)> on_token_format;
   /// This node has adopted an epoch that removes it.
   std::function<void()> on_removed;
+  /// Set if there is an audit log.
+  std::function<void(const audit_entry&)> on_audit;
 };
 
 } // namespace covey

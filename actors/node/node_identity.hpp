@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -47,6 +48,8 @@ struct node_identity {
   /// Hash of the epoch that the current configuration describes, or 0. Matters
   /// only until the cluster decides an epoch.
   uint64_t configured_hash = 0;
+  /// As the node's settings name them.
+  core::port_keyspaces ports;
 
   /// Whether a peer has seen a boot generation that is missing from this disk.
   bool has_forgotten(uint64_t met_run) const {

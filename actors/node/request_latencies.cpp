@@ -16,6 +16,20 @@ void add_to(std::atomic<uint64_t>& x, uint64_t n) {
   x.store(x.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
 }
 
+[[gnu::cold]] [[gnu::noinline]] void log_action(const node_context& node,
+                                                const ended_request& x) {
+  auto entry = *x.audit;
+  entry.outcome = "done";
+  if (x.code != errc::none) {
+    auto is_unknown = x.maybe_written || x.code == errc::timed_out;
+    entry.outcome = is_unknown ? "unknown" : "failed";
+    entry.text += (is_unknown ? " may have taken effect: " : " failed: ")
+                  + to_string(x.code);
+  }
+  node.log->info("admin: {}", entry.text);
+  node.audit(entry);
+}
+
 } // namespace
 
 request_outcome outcome_of(errc code) {
@@ -79,12 +93,8 @@ void keyspace_latencies::add(const keyspace_latencies& other) {
 
 void end_request(const node_context& node, keyspace_latencies* latencies,
                  const ended_request& x) {
-  if (!x.audit.empty())
-    node.log->info("admin: {}{}", x.audit,
-                   x.code == errc::none ? ""
-                   : x.maybe_written || x.code == errc::timed_out
-                     ? " may have taken effect: " + to_string(x.code)
-                     : " failed: " + to_string(x.code));
+  if (x.audit != nullptr)
+    log_action(node, x);
   if (!x.verb)
     return;
   if (latencies != nullptr)

@@ -34,8 +34,9 @@ void basic_session::update_permissions() {
 std::string basic_session::refusal(core::keyspace_right needed) const {
   if (may_.has(needed, keyspace_name_))
     return {};
-  host_.count_denied();
-  return core::refusal(who_, may_, needed, keyspace_name_);
+  auto why = core::refusal(who_, may_, needed, keyspace_name_);
+  host_.audit(entry_for(audit_entry::kind::refusal, why));
+  return why;
 }
 
 void basic_session::log_in(std::string_view user, std::string_view password,

@@ -77,6 +77,9 @@ protected:
   std::string describe_client() const {
     return who_.describe() + " at " + origin_.address;
   }
+  audit_entry entry_for(audit_entry::kind what, std::string text) const {
+    return {what, origin_.port, who_.name(), origin_.address, std::move(text)};
+  }
   /// No command starts until `done` has learnt the outcome.
   void log_in(std::string_view user, std::string_view password,
               std::function<void(core::login_outcome)> done);

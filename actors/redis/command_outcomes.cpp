@@ -16,11 +16,11 @@ void end_command(redis_host& host, const counted_command& x,
     ended.code = errc::unavailable;
     ended.reflects_load = false;
   }
-  if (result.is_error() && !x.audit.empty()) {
-    ended.audit = x.audit;
+  if (result.is_error() && x.audit) {
+    ended.audit = x.audit.get();
     ended.maybe_written = may_have_applied(result);
   }
-  if (ended.verb || !ended.audit.empty())
+  if (ended.verb || ended.audit != nullptr)
     host.end_request(x.database, ended);
 }
 

@@ -14,7 +14,7 @@ struct counted_command {
   const core::command_spec* spec = nullptr;
   size_t database = 0;
   /// Logged at the start, and again if the command fails.
-  std::string audit{};
+  std::shared_ptr<const audit_entry> audit{};
   /// The node has no majority, and closes the connection instead of replying.
   bool is_dropped = false;
 };

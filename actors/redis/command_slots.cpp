@@ -70,7 +70,7 @@ void running_command::end(const core::reply& x,
 
 void command_slots::release(running_command& x) {
   x.session.reset();
-  x.started.audit.clear();
+  x.started.audit.reset();
   x.started.transaction.reset();
   if (!x.claim.keys.others.empty())
     x.claim.keys.others = std::vector<uint64_t>{};

@@ -75,7 +75,7 @@ bool failover_watch::tolerates_minority(const redis_client& client) const {
 }
 
 void failover_watch::close_connections() {
-  std::vector<std::optional<bool>> leaves(host_.databases().size());
+  std::map<size_t, std::optional<bool>> leaves;
   std::vector<std::shared_ptr<port_session>> closed;
   auto now_us = host_.now_us();
   for (const auto& [id, session] : host_.sessions()) {

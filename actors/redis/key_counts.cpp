@@ -17,9 +17,9 @@ constexpr uint64_t max_count_scan_us = 1'000'000;
 } // namespace
 
 void key_counts::refresh(std::function<void()> done) {
-  counts_.resize(host_.databases().size());
+  counts_.resize(std::max(counts_.size(), host_.databases().size()));
   auto now_us = host_.now_us();
-  for (size_t i = 0; i < counts_.size(); ++i)
+  for (size_t i = 0; i < host_.databases().size(); ++i)
     if (!counts_[i].is_wanted && now_us >= counts_[i].due_us)
       start(i);
   waiting_.emplace_back(now_us + max_count_wait_us, std::move(done));

@@ -36,7 +36,8 @@ private:
   void release_waiting();
 
   redis_host& host_;
-  std::vector<count> counts_;
+  /// Callbacks refer to the elements, so it only grows.
+  std::deque<count> counts_;
   /// With their deadlines.
   std::deque<std::pair<uint64_t, std::function<void()>>> waiting_;
 };

@@ -229,7 +229,7 @@ bool is_flush(redis_call& call) {
 
 void flush_database(redis_host& host, size_t database, reply_to done) {
   if (!run_on_partitions(host, database, "flushdb", true, done))
-    host.empty_keyspace(host.databases()[database], std::move(done));
+    host.empty_keyspace(host.keyspace_name_of(database), std::move(done));
 }
 
 void flushdb(redis_call& call) {

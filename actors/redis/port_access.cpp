@@ -8,6 +8,8 @@
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
 
+#include <algorithm>
+
 namespace covey::redis {
 
 namespace {
@@ -21,6 +23,16 @@ reply login_error(login_outcome outcome) {
       "WRONGPASS invalid username-password pair or user is disabled.");
   return reply::error((outcome == login_outcome::busy ? "TRYAGAIN " : "ERR ")
                       + std::string{to_string(outcome)});
+}
+
+std::string host_of(const redis_client& client) {
+  return client.address.substr(0, client.address.rfind(':'));
+}
+
+audit_entry entry_for(const redis_client& client, audit_entry::kind what,
+                      std::string text) {
+  return {what, "redis", client.rights->audited_user(), host_of(client),
+          std::move(text)};
 }
 
 } // namespace
@@ -38,6 +50,12 @@ size_t database_after(const redis_host& host, const redis_request& request,
 }
 
 void port_access::adopt(core::port_policy next) {
+  const auto& old = *policy_.databases;
+  auto is_remapped
+    = std::mismatch(old.begin(), old.end(), next.databases->begin(),
+                    next.databases->end())
+        .first
+      != old.end();
   policy_ = std::move(next);
   std::vector<std::shared_ptr<redis_session>> all;
   for (const auto& entry : host_.sessions())
@@ -49,10 +67,10 @@ void port_access::adopt(core::port_policy next) {
     client.rights
       = std::make_shared<core::client_rights>(policy_, before->identity());
     update_labels(host_, client);
-    if (!client.rights->may().revokes(before->may()))
+    if (!is_remapped && !client.rights->may().revokes(before->may()))
       continue;
     revoked.push_back(session.get());
-    if (may_log())
+    if (!is_remapped && may_log())
       node_.info("access: closing the Redis connection of " + before->describe()
                  + " at " + client.address + ", whose access was revoked");
   }
@@ -94,29 +112,35 @@ std::optional<reply> port_access::refusal(const redis_client& client,
     database);
   if (!error)
     return std::nullopt;
-  node_.count_refusal();
+  node_.audit(entry_for(client, audit_entry::kind::refusal, *error));
   return reply::error(std::move(*error));
 }
 
-std::string port_access::audit_line(const redis_client& client,
-                                    const redis_request& request,
-                                    size_t database) const {
+std::shared_ptr<const audit_entry>
+port_access::audit_line(const redis_client& client,
+                        const redis_request& request, size_t database) const {
   const auto* rule = redis_rules().find(*request.spec, request.arguments);
   if (rule == nullptr || !rule->is_administrative())
     return {};
   auto target = rule->need == core::command_need::keyspace_admin
-                  ? " on keyspace " + host_.databases()[database]
+                  ? " on keyspace " + host_.keyspace_name_of(database)
                   : "";
-  return "Redis command " + rule->name() + target + " by "
-         + client.rights->describe() + " at " + client.address;
+  auto result
+    = entry_for(client, audit_entry::kind::admin,
+                "Redis command " + rule->name() + target + " by "
+                  + client.rights->describe() + " at " + client.address);
+  result.outcome = "started";
+  return std::make_shared<const audit_entry>(std::move(result));
 }
 
-std::string port_access::audit(const redis_client& client,
-                               const redis_request& request,
-                               size_t database) const {
+std::shared_ptr<const audit_entry>
+port_access::audit(const redis_client& client, const redis_request& request,
+                   size_t database) const {
   auto line = audit_line(client, request, database);
-  if (!line.empty())
-    node_.info("admin: " + line);
+  if (line) {
+    node_.info("admin: " + line->text);
+    node_.audit(*line);
+  }
   return line;
 }
 
@@ -162,7 +186,8 @@ port_access::file_check port_access::check_file(const login_attempt& x) {
 
 void port_access::report_failure(const login_attempt& x,
                                  login_outcome outcome) {
-  node_.count_failed_login();
+  node_.audit({audit_entry::kind::failed_login, x.port, x.user, x.address,
+               to_string(outcome)});
   if (!may_log())
     return;
   node_.warn("access: failed login of "
@@ -172,8 +197,8 @@ void port_access::report_failure(const login_attempt& x,
 
 void port_access::log_in(const redis_client& client, std::string user,
                          std::string password, reply_to done) {
-  login_attempt x{std::move(user), std::move(password),
-                  client.address.substr(0, client.address.rfind(':')), "Redis"};
+  login_attempt x{std::move(user), std::move(password), host_of(client),
+                  "Redis"};
   auto in_file = check_file(x);
   // A user of both kinds logs in as both, and so stays connected when access
   // control is switched on.
@@ -188,6 +213,9 @@ void port_access::log_in(const redis_client& client, std::string user,
       });
   if (in_file.outcome != login_outcome::accepted)
     report_failure(x, in_file.outcome);
+  else
+    node_.audit(
+      {audit_entry::kind::login, x.port, x.user, x.address, "password"});
   done(in_file.outcome == login_outcome::accepted
          ? finish_login(client.id, in_file, {})
          : login_error(in_file.outcome));

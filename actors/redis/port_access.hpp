@@ -25,8 +25,8 @@ public:
   struct services {
     /// Asks the authenticator, which limits, counts and logs failures.
     std::function<void(login_attempt, login_handler)> check_password;
-    std::function<void()> count_failed_login;
-    std::function<void()> count_refusal;
+    /// As `node_context::audit`.
+    std::function<void(const audit_entry&)> audit;
     std::function<void(const std::string&)> info;
     std::function<void(const std::string&)> warn;
   };
@@ -38,6 +38,7 @@ public:
     return policy_;
   }
   /// Updates the rights of all sessions, and closes those that lose any.
+  /// Closes all sessions if an existing database gets another keyspace or none.
   void adopt(core::port_policy next);
   /// The rights of a connection that has not logged in.
   rights_ptr rights_of(core::transport_identity transport) const;
@@ -51,11 +52,13 @@ public:
                                      size_t database) const;
   /// Logs and returns `audit_line`. Call it before the command runs, so that a
   /// crash cannot lose the line.
-  std::string audit(const redis_client& client, const redis_request& request,
-                    size_t database) const;
-  /// The audit line of a valid request; empty unless it is administrative.
-  std::string audit_line(const redis_client& client,
-                         const redis_request& request, size_t database) const;
+  std::shared_ptr<const audit_entry> audit(const redis_client& client,
+                                           const redis_request& request,
+                                           size_t database) const;
+  /// The audit line of a valid request; null unless it is administrative.
+  std::shared_ptr<const audit_entry> audit_line(const redis_client& client,
+                                                const redis_request& request,
+                                                size_t database) const;
 
   /// Whether a login as `user` has a password to be checked against.
   bool checks_password(const redis_client& client,

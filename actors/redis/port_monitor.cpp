@@ -58,7 +58,7 @@ void port_monitor::end(const running_command& command,
   entry.client_name.assign(client.name, 0, core::slow_log::max_logged_bytes);
   entry.keyspace = x.spec->has(flag::db_option)
                      ? core::all_keyspaces
-                     : std::string_view{host_.databases()[x.database]};
+                     : std::string_view{host_.keyspace_name_of(x.database)};
   entry.ended_us = now_us;
   slow_commands.add(entry);
 }

@@ -21,7 +21,7 @@ bool is_long_channel(const std::string& name) {
 }
 
 std::string_view selected_keyspace(const redis_call& call) {
-  return call.host.databases()[call.client.database];
+  return call.host.keyspace_name_of(call.client.database);
 }
 
 reply confirm_subscription(const redis_call& call, channel_kind kind,

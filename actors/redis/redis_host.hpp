@@ -113,13 +113,18 @@ public:
     return now_us();
   }
 
-  /// Keyspaces by the numbers of SELECT. They never change.
-  virtual const std::vector<std::string>& databases() const = 0;
+  /// Keyspaces by the numbers of SELECT.
+  const std::vector<std::string>& databases() const {
+    return *databases_;
+  }
+  // A command may end after its database was dropped. These two then name no
+  // keyspace.
+  const std::string& keyspace_name_of(size_t database) const {
+    static const std::string none;
+    return database < keyspace_ids_.size() ? databases()[database] : none;
+  }
   uint32_t keyspace_id_of(size_t database) const {
-    if (keyspace_ids_.empty())
-      for (const auto& name : databases())
-        keyspace_ids_.push_back(core::keyspace_id(name));
-    return keyspace_ids_[database];
+    return database < keyspace_ids_.size() ? keyspace_ids_[database] : 0;
   }
   /// limits.key-bytes.
   virtual size_t max_key_bytes() const {
@@ -137,8 +142,20 @@ public:
   /// All work for clients runs through it.
   virtual core::time_slicer& slicer() = 0;
 
+protected:
+  /// Must be called before any command runs. Returns the list.
+  std::shared_ptr<const std::vector<std::string>>
+  set_databases(std::vector<std::string> names) {
+    keyspace_ids_.clear();
+    for (const auto& name : names)
+      keyspace_ids_.push_back(core::keyspace_id(name));
+    return databases_
+           = std::make_shared<const std::vector<std::string>>(std::move(names));
+  }
+
 private:
-  mutable std::vector<uint32_t> keyspace_ids_;
+  std::shared_ptr<const std::vector<std::string>> databases_;
+  std::vector<uint32_t> keyspace_ids_;
 };
 
 inline constexpr const char* too_many_clients

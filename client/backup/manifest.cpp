@@ -130,10 +130,10 @@ void check_integrity(const nlohmann::json& manifest) {
         "remove the field \"checksum\")"};
     return;
   }
-  // Older releases wrote no checksum, but only these fields.
+  // Older releases wrote no checksum, and an operator may have removed it.
   auto rest = manifest;
-  for (const auto* name :
-       {"format", "id", "base", "cluster", "only", "keyspaces"})
+  for (const auto* name : {"format", "id", "base", "cluster", "only",
+                           "keyspaces", "description", "secrets"})
     rest.erase(name);
   if (!rest.empty())
     throw std::invalid_argument{"unknown field "
@@ -187,6 +187,10 @@ std::string to_json(const backup_manifest& x) {
   if (!x.only.empty())
     result["only"] = x.only;
   result["keyspaces"] = std::move(keyspaces);
+  if (!x.description.text.empty())
+    result["description"] = x.description.text;
+  if (!x.description.secrets.empty())
+    result["secrets"] = x.description.secrets;
   auto checksum = checksum_of(nlohmann::json::parse(json_text(result)));
   result["checksum"] = checksum;
   return json_text(result, 2) + '\n';
@@ -213,6 +217,7 @@ std::optional<backup_manifest> read_manifest(const std::string& folder,
     result.base = x.value("base", "");
     result.cluster = x.at("cluster").get<std::string>();
     result.only = x.value("only", "");
+    result.description = {x.value("description", ""), x.value("secrets", "")};
     for (const auto& ks : x.at("keyspaces"))
       result.keyspaces.push_back(keyspace_of(ks));
     return result;

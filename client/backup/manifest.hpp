@@ -29,6 +29,14 @@ struct backup_keyspace {
   std::vector<backup_part> parts;
 };
 
+/// Empty in a backup of one keyspace, and in those of releases before 0.5.
+struct saved_description {
+  /// As `covey describe` prints it.
+  std::string text;
+  /// The encrypted users in base64, or empty.
+  std::string secrets;
+};
+
 struct backup_manifest {
   /// When it began, as 2026-12-31T23-59-59Z: the name of its folder.
   std::string id;
@@ -38,6 +46,7 @@ struct backup_manifest {
   /// The only keyspace that was asked for; empty: all were.
   std::string only;
   std::vector<backup_keyspace> keyspaces;
+  saved_description description{};
 
   const backup_keyspace* find(const std::string& keyspace) const;
   /// The lowest that its keyspaces allow, so that older releases can read it.

@@ -1,11 +1,10 @@
 #include "covey/client/command/cluster_options.hpp"
 
 #include "covey/client/command/password_input.hpp"
+#include "covey/messages/network/node_list.hpp"
 
 #include <CLI/CLI.hpp>
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <map>
 
 namespace covey::client {
@@ -36,13 +35,8 @@ std::string password_of(const raw_cluster_options& raw) {
                                  "needs --password-file or COVEY_PASSWORD");
     return given;
   }
-  auto* file = std::fopen(raw.password_file.c_str(), "re");
-  std::string error = file == nullptr ? std::strerror(errno) : "";
-  std::optional<std::string> password;
-  if (file != nullptr) {
-    password = read_password(file, error);
-    std::fclose(file);
-  }
+  std::string error;
+  auto password = read_password_file(raw.password_file, error);
   if (!password)
     throw CLI::ValidationError("--password-file",
                                raw.password_file + ": " + error);
@@ -62,6 +56,26 @@ void check_tls(const network::tls_files& files, bool has_secret) {
     throw CLI::ValidationError("TLS", problem);
 }
 
+/// Fills in what the other options have left open.
+void use_certificate_directory(const raw_cluster_options& raw, bool has_secret,
+                               cluster_options& out) {
+  std::string error;
+  auto nodes = network::read_node_list(raw.certs, error);
+  if (!error.empty())
+    throw CLI::ValidationError("--certs", error);
+  if (!raw.has_nodes && !nodes.empty()) {
+    out.nodes.clear();
+    for (const auto& x : nodes)
+      out.nodes.push_back(parse_nodes(x.address()).front());
+  }
+  if (out.tls.ca_file.empty())
+    out.tls.ca_file = raw.certs + "/ca.crt";
+  if (out.tls.certificate.empty() && out.tls.key.empty() && !has_secret) {
+    out.tls.certificate = raw.certs + "/admin.crt";
+    out.tls.key = raw.certs + "/admin.key";
+  }
+}
+
 } // namespace
 
 void add_cluster_options(CLI::App& app, cluster_options& out,
@@ -70,7 +84,16 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
                          const std::string& about_keyspace) {
   app.add_option("--node", raw.nodes, about_nodes)
     ->envname("COVEY_NODES")
-    ->option_text("HOST:PORT,... (or COVEY_NODES; default 127.0.0.1:7101)");
+    ->option_text("HOST:PORT,... (or COVEY_NODES; default 127.0.0.1:7101)")
+    ->each([&raw](const std::string&) {
+      raw.has_nodes = true;
+    });
+  app
+    .add_option(
+      "--certs", raw.certs,
+      "Directory of 'covey certs': connect to its nodes as the user admin")
+    ->envname("COVEY_TLS_DIR")
+    ->option_text("DIR (or COVEY_TLS_DIR)");
   app
     .add_option("--tls-cert", out.tls.certificate,
                 "Client certificate for TLS, in PEM format")
@@ -132,6 +155,9 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
 void check_cluster_options(cluster_options& out, const raw_cluster_options& raw,
                            bool has_access_key) {
   out.nodes = parse_nodes(raw.nodes);
+  if (!raw.certs.empty())
+    use_certificate_directory(raw, has_access_key || !out.login.user.empty(),
+                              out);
   if (!out.login.user.empty() && !out.tls.any())
     throw CLI::ValidationError(
       "--user", "needs --tls-ca, so that the password is not sent in clear");

@@ -38,6 +38,8 @@ struct raw_cluster_options {
   std::string nodes = "127.0.0.1:7101";
   uint32_t timeout_ms = 5000;
   std::string password_file;
+  std::string certs;
+  bool has_nodes = false;
 };
 
 /// --node, --tls-..., --user, --keyspace, --consistency, --data-centre,

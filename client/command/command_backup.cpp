@@ -5,6 +5,7 @@
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/description/saved_description.hpp"
 #include "covey/client/import/json_lines.hpp"
 #include "covey/core/base/utc_text.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
@@ -159,7 +160,11 @@ bool backup_run::ask_keyspaces() {
   if (manifest_.keyspaces.empty())
     return fail("there is no keyspace " + opts_.request.keyspace,
                 errc::unknown_keyspace);
-  return true;
+  if (opts_.keyspace_given)
+    return true;
+  auto error = save_description(opts_, kv_, status, manifest_.description);
+  return error.code == errc::none
+         || fail("cannot save the users: " + error.text, error.code);
 }
 
 bool backup_run::open_directory() {

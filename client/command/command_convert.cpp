@@ -71,7 +71,7 @@ wire::KeyspaceRequest creation_request(const wire::KeyspaceStatus& source,
                                            : std::max(source.partitions(), 1U));
   for (const auto& option : core::keyspace_options())
     if (auto value = find_option(source, option);
-        value && option.tag != 0 && !option.rules.is_quota
+        value && option.tag != 0 && !option.rules.needs_admin
         && option.applies_to(core::conflict_policy::linearizable))
       set_option(result, option, *value);
   result.set_has_ttl(true);

@@ -7,6 +7,7 @@
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/warnings.hpp"
+#include "covey/client/description/saved_description.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 #include "covey/messages/keyspace_fields.hpp"
@@ -59,7 +60,7 @@ wire::KeyspaceRequest request_to_create(const wire::KeyspaceStatus& s,
   request.set_name(s.name());
   for (const auto& option : core::keyspace_options())
     if (auto value = find_option(s, option);
-        value && (with_quotas || !option.rules.is_quota))
+        value && (with_quotas || !option.rules.needs_admin))
       set_option(request, option, *value);
   return request;
 }
@@ -91,6 +92,9 @@ private:
   /// Creates the keyspace if that is needed.
   int make_ready(const backup_keyspace& ks, wire::StatusReply& status);
   int make(const backup_keyspace& ks);
+  /// Returns an error, or nothing.
+  std::string open_description(description_restore& settings,
+                               const wire::StatusReply& status);
   wire::KeyspaceReply add(wire::KeyspaceRequest& request) {
     return add_keyspace_copy("restore", request, [this](const auto& x) {
       return kv_.change_keyspace(x, opts_.request);
@@ -131,6 +135,7 @@ private:
   const options& opts_;
   client& kv_;
   std::string cluster_;
+  bool uses_description_ = false;
   std::vector<backup_manifest> chain_;
   /// What is wrong with a backup on which those of `chain_` are based.
   std::string broken_chain_;
@@ -160,7 +165,8 @@ int restore_run::make(const backup_keyspace& ks) {
                      + " cannot be added: " + reply.text()
                      + " (use --replication to override its replication)",
                    false, false});
-  warn_of_lost_quota("restore", s, request.name());
+  if (!uses_description_)
+    warn_of_lost_quota("restore", s, request.name());
   return exits::done;
 }
 
@@ -237,6 +243,9 @@ int restore_run::recreate(const backup_keyspace& ks,
   next.set_replication(here.replication());
   next.set_hash_tags(here.hash_tags());
   *next.mutable_quota() = here.quota();
+  next.set_serves(here.serves());
+  next.clear_table_max_mb();
+  next.clear_table_max_rate();
   // A key that has arrived since the first check must not be deleted.
   auto code = set_read_only(here.name(), true);
   if (code != exits::done)
@@ -322,7 +331,7 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
         && (option.rules.is_quota
             || (option.tag != 0 && find_option(here, option)
                 && here.policy() == saved.policy()))
-        && option.rules.why_fixed.empty()
+        && option.rules.why_fixed.empty() && option.key != "serves"
         && (has_leaders || option.key != std::string_view{"leaders"}))
       compare(option.key, find_option(here, option).value_or(option.initial),
               *then);
@@ -494,6 +503,22 @@ int restore_run::tell(const backup_keyspace& ks,
   return exits::done;
 }
 
+std::string restore_run::open_description(description_restore& settings,
+                                          const wire::StatusReply& status) {
+  if (opts_.is_data_only || opts_.keyspace_given || !opts_.as.empty())
+    return {};
+  const auto& saved = chain_.back().description;
+  auto is_supported
+    = !status.keyspaces().empty() && status.keyspaces(0).has_serves();
+  uses_description_ = is_supported && !saved.text.empty();
+  if (!uses_description_ && chain_.back().only.empty())
+    print_warning("restore",
+                  std::string{is_supported ? "the backup" : "the node"}
+                    + " is of a release before 0.5.0, so users, access control "
+                      "and quotas are not restored");
+  return settings.open(saved);
+}
+
 int restore_run::run() {
   chain_ = backup_chain(opts_.directory, opts_.at, broken_chain_,
                         opts_.skips_damage);
@@ -517,6 +542,9 @@ int restore_run::run() {
   cluster_ = status.cluster();
   note_cluster_clock(status);
   // Before anything is written.
+  description_restore settings{opts_, kv_};
+  if (auto error = open_description(settings, status); !error.empty())
+    return stop(error, exits::usage);
   for (const auto* ks : wanted)
     if (auto code = check_begun(*ks); code != exits::done)
       return code;
@@ -529,13 +557,21 @@ int restore_run::run() {
       return code;
   for (const auto* ks : wanted) {
     if (const auto* here = find_keyspace(status, name_of(*ks)))
-      warn_of_settings(*ks, *here, can_lead(ks->settings.leaders(), status));
+      warn_of_settings(*ks, uses_description_ ? settings.preview(*here) : *here,
+                       can_lead(ks->settings.leaders(), status));
     note_begin(*ks);
   }
   catch_interrupt();
   auto result = exits::done;
   for (const auto* ks : wanted)
     result = std::max(result, fill(*ks, mode_for(*ks, status)));
+  if (!uses_description_)
+    return result;
+  // A quota could keep --continue from restoring the rest.
+  if (result == exits::done || (opts_.skips_damage && !was_interrupted()))
+    return std::max(result, settings.finish());
+  print_warning("restore",
+                "quotas, ports and users are restored only after all data");
   return result;
 }
 

@@ -64,7 +64,8 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
 
 std::vector<std::string> status_warnings(const wire::StatusReply& s,
                                          const partition_survey& survey) {
-  std::vector<std::string> result;
+  std::vector<std::string> result{s.port_problems().begin(),
+                                  s.port_problems().end()};
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
   if (s.balance().paused())

@@ -86,27 +86,6 @@ bool dials_with_tls(const wire::StatusReply& status) {
   });
 }
 
-/// A member that connects in plaintext would be cut off from the others.
-failure check_members_use_tls(const options& opts, client& kv) {
-  auto status = kv.status(opts.request);
-  if (status.code() != 0)
-    return {static_cast<errc>(status.code()), status.text()};
-  std::vector<node_address> members;
-  for (const auto& member : status.members())
-    if (auto address = parse_node_address(member.address()))
-      members.push_back(*address);
-  auto replies = ask_members(members, opts, opts.request.timeout);
-  replies.push_back(status);
-  for (const auto& reply : replies)
-    if (reply.code() == 0 && !dials_with_tls(reply))
-      return {errc::change_refused,
-              "access control needs TLS between the nodes, but member "
-                + reply.node()
-                + " connects without it; see 'Enable TLS' in the security "
-                  "guide"};
-  return {};
-}
-
 bool add_password(wire::UserRequest& request) {
   std::string error;
   auto password = read_password(stdin, error);
@@ -159,6 +138,26 @@ std::string user_change_text(const wire::UserRequest& request,
 }
 
 } // namespace
+
+failure check_members_use_tls(const options& opts, client& kv) {
+  auto status = kv.status(opts.request);
+  if (status.code() != 0)
+    return {static_cast<errc>(status.code()), status.text()};
+  std::vector<node_address> members;
+  for (const auto& member : status.members())
+    if (auto address = parse_node_address(member.address()))
+      members.push_back(*address);
+  auto replies = ask_members(members, opts, opts.request.timeout);
+  replies.push_back(status);
+  for (const auto& reply : replies)
+    if (reply.code() == 0 && !dials_with_tls(reply))
+      return {errc::change_refused,
+              "access control needs TLS between the nodes, but member "
+                + reply.node()
+                + " connects without it; see 'Enable TLS' in the security "
+                  "guide"};
+  return {};
+}
 
 int run_user(const options& opts, client& kv) {
   auto request = opts.user_change;

@@ -4,6 +4,7 @@
 
 #include "covey/client.hpp"
 #include "covey/client/command/options.hpp"
+#include "covey/client/command/report.hpp"
 
 namespace covey::client {
 
@@ -37,9 +38,15 @@ int run_balance(const options& opts, client& kv);
 int run_backup(const options& opts, client& kv);
 int run_restore(const options& opts, client& kv);
 int run_changes(const options& opts, client& kv);
-/// Needs no node.
+int run_describe(const options& opts, client& kv);
+int run_apply(const options& opts, client& kv);
+/// These two need no node.
+int run_certs(const options& opts);
 int run_verify(const options& opts);
 /// Has connections of its own.
 int run_watch(const options& opts);
+
+/// Access control would cut off a member that connects in plaintext.
+failure check_members_use_tls(const options& opts, client& kv);
 
 } // namespace covey::client

@@ -4,6 +4,7 @@
 #include "covey/client/command/table.hpp"
 #include "covey/client/command/warnings.hpp"
 #include "covey/client/import/json_lines.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/partition_health.hpp"
 
@@ -127,6 +128,17 @@ std::string option_lines(const wire::StatusReply& s,
       .append("\n");
   }
   return result;
+}
+
+std::string ports_line(const wire::StatusReply& s) {
+  std::map<std::pair<std::optional<uint32_t>, std::string>, std::string> ports;
+  for (const auto& k : s.keyspaces())
+    if (!k.serves().empty())
+      ports[{core::database_of_port(k.serves()), k.serves()}] = k.name();
+  std::string result;
+  for (const auto& [port, name] : ports)
+    result += (result.empty() ? "ports: " : ", ") + port.second + '=' + name;
+  return result.empty() ? result : result + '\n';
 }
 
 /// An operator may not have chosen this: the keyspace may be older than an
@@ -267,7 +279,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
     else if (!k.splits().empty())
       text += "keyspace " + k.name() + " allows manual splits\n";
   for (const auto& option : core::keyspace_options())
-    text += option_lines(s, option);
+    text += option.key == "serves" ? ports_line(s) : option_lines(s, option);
   text += strong_reads_line(s);
   for (const auto& k : s.keyspaces())
     if (!k.closing().empty())

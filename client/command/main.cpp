@@ -32,6 +32,8 @@ int run(const options& opts) {
     end(opts, run_watch(opts));
   if (opts.command == "verify")
     end(opts, run_verify(opts));
+  if (opts.command == "certs")
+    end(opts, run_certs(opts));
   if (!opts.table_import.table.empty())
     end(opts, import_table(opts));
   using command = int (*)(const options&, client&);
@@ -59,6 +61,8 @@ int run(const options& opts) {
     {"members", run_members},
     {"keyspace", run_keyspace},
     {"user", run_user},
+    {"describe", run_describe},
+    {"apply", run_apply},
     {"repair", run_repair},
     {"moves", run_moves},
     {"clients", run_clients},

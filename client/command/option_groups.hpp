@@ -63,6 +63,9 @@ void check_table_import(options& out);
 
 void add_user_command(CLI::App& app, options& out);
 
+/// certs, describe and apply.
+void add_description_commands(CLI::App& app, options& out);
+
 void add_moves(CLI::App& app, options& out);
 
 /// backup, restore and verify.

@@ -420,6 +420,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_member_changes(app, out);
   add_keyspace_command(app, out);
   add_user_command(app, out);
+  add_description_commands(app, out);
   auto& may_stop = add_command(
     app, "may-stop",
     "Check whether a node is safe to stop, for example to upgrade it",
@@ -490,6 +491,13 @@ void check_if_version(options& out, const std::string& text) {
 
 // Translates what CLI11 filled; throws CLI::ValidationError.
 void check(options& out, const raw_options& raw) {
+  // COVEY_TLS_DIR may name the directory that the command is about to create.
+  if (out.command == "certs")
+    return;
+  if (!out.secrets_key.empty() && (out.keyspace_given || !out.as.empty()))
+    throw CLI::ValidationError(
+      "--secrets-key-file",
+      "applies to the whole cluster; omit --keyspace and --as");
   check_table_import(out);
   check_cluster_options(out, raw.cluster, !out.table_import.key.id.empty());
   if (raw.ttl_s != 0)

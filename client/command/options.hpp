@@ -57,6 +57,20 @@ struct changes_options {
   bool follows = false;
 };
 
+struct certs_options {
+  /// As on the command line.
+  std::vector<std::string> nodes;
+  std::vector<std::string> clients;
+  std::vector<std::string> hosts;
+};
+
+struct apply_options {
+  bool is_dry_run = false;
+  bool prunes = false;
+  bool deletes_data = false;
+  uint32_t wait_s = 60;
+};
+
 struct options : cluster_options {
   bool json = false;
   std::string client_name;
@@ -143,6 +157,12 @@ struct options : cluster_options {
   // autoscale only.
   scaling_options scaling;
   changes_options changes;
+  certs_options certs;
+  apply_options apply;
+  /// backup and restore: encrypts the users' secrets. Empty: they are left out.
+  std::string secrets_key;
+  /// restore: ignores the backup's description.
+  bool is_data_only = false;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

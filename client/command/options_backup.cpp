@@ -1,6 +1,7 @@
 // Options of covey backup, restore and verify.
 
 #include "covey/client/command/option_groups.hpp"
+#include "covey/client/command/password_input.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
 namespace covey::client {
@@ -11,6 +12,22 @@ void add_directory(CLI::App& cmd, options& out) {
   cmd.add_option("DIR", out.directory, "Backup directory")
     ->required()
     ->option_text(" ");
+}
+
+void add_secrets_key(CLI::App& cmd, options& out) {
+  auto read_key = [&out](const std::string& path) {
+    constexpr size_t min_bytes = 16;
+    std::string error = "the key has fewer than 16 characters; create one with "
+                        "'openssl rand -hex 32'";
+    out.secrets_key = read_password_file(path, error).value_or("");
+    if (out.secrets_key.size() < min_bytes)
+      throw CLI::ValidationError("--secrets-key-file", path + ": " + error);
+  };
+  cmd
+    .add_option_function<std::string>("--secrets-key-file", read_key,
+                                      "Include passwords and access keys, "
+                                      "encrypted with the first line of FILE")
+    ->option_text("FILE");
 }
 
 void add_restore(CLI::App& app, options& out) {
@@ -49,6 +66,11 @@ void add_restore(CLI::App& app, options& out) {
                "Allow non-empty keyspaces and restore only missing keys");
   cmd.add_flag("--skip-damaged", out.skips_damage,
                "Skip damaged parts of the backup");
+  add_secrets_key(cmd, out);
+  cmd
+    .add_flag("--data-only", out.is_data_only,
+              "Do not restore quotas, ports, caches or users")
+    ->excludes("--secrets-key-file");
 }
 
 } // namespace
@@ -74,6 +96,7 @@ void add_backups(CLI::App& app, options& out) {
                 "Maximum read rate in MB/s, to limit the impact on clients")
     ->check(CLI::Range(1u, 100'000u))
     ->option_text("MB (default 20)");
+  add_secrets_key(backup, out);
   add_restore(app, out);
   auto& verify
     = add_command(app, "verify", "List backups and check their integrity",

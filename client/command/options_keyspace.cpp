@@ -67,6 +67,8 @@ void add_keyspace_flag(CLI::App& cmd, const core::keyspace_option& option,
   flag.option_text(is == option_kind::replication    ? "N or DC:N,..."
                    : is == option_kind::level        ? "LEVEL"
                    : is == option_kind::data_centres ? "DC,..."
+                   : is == option_kind::port ? "redis:N|memcached|dynamodb"
+                   : is == option_kind::table_limits ? "TABLE=N,..."
                    : is == option_kind::staleness
                      ? "off|auto|TIME"
                      : CLI::detail::join(choices, "|"));

@@ -17,23 +17,17 @@ void add_grant(user_request& to, const std::string& keyspace,
 }
 
 void parse_grant(user_request& to, const std::string& text) {
-  using core::keyspace_right;
-  auto at = text.find('=');
-  for (auto right :
-       {keyspace_right::read, keyspace_right::write, keyspace_right::admin})
-    if (at != std::string::npos && text.substr(at + 1) == to_string(right))
-      return add_grant(to, text.substr(0, at), right);
+  if (auto at = text.find('='); at != std::string::npos)
+    if (auto right = core::parse_right(text.substr(at + 1)))
+      return add_grant(to, text.substr(0, at), *right);
   throw CLI::ValidationError("--grant",
                              "expected KEYSPACE=read, KEYSPACE=write "
                              "or KEYSPACE=admin");
 }
 
 void parse_role(user_request& to, const std::string& text) {
-  using core::cluster_role;
-  for (auto role :
-       {cluster_role::none, cluster_role::monitor, cluster_role::admin})
-    if (text == to_string(role))
-      return to.set_role(static_cast<uint32_t>(role));
+  if (auto role = core::parse_role(text))
+    return to.set_role(static_cast<uint32_t>(*role));
   throw CLI::ValidationError("--role", "expected none, monitor or admin");
 }
 

@@ -3,6 +3,8 @@
 #include "covey/core/base/utf8.hpp"
 #include "covey/core/cluster/access/access_policy.hpp"
 
+#include <cerrno>
+#include <cstring>
 #include <string_view>
 #include <termios.h>
 #include <unistd.h>
@@ -52,6 +54,18 @@ std::optional<std::string> read_password(std::FILE* from, std::string& error) {
   else
     return line;
   return std::nullopt;
+}
+
+std::optional<std::string> read_password_file(const std::string& path,
+                                              std::string& error) {
+  auto* file = std::fopen(path.c_str(), "re");
+  if (file == nullptr) {
+    error = std::strerror(errno);
+    return std::nullopt;
+  }
+  auto result = read_password(file, error);
+  std::fclose(file);
+  return result;
 }
 
 } // namespace covey::client

@@ -12,5 +12,7 @@ namespace covey::client {
 /// gets a prompt and does not echo. Nothing, and `error`, if the line is empty,
 /// too long or not UTF-8.
 std::optional<std::string> read_password(std::FILE* from, std::string& error);
+std::optional<std::string> read_password_file(const std::string& path,
+                                              std::string& error);
 
 } // namespace covey::client

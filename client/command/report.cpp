@@ -76,8 +76,8 @@ std::string advice(errc code) {
     case errc::overloaded:
       return "Try again later, or send fewer requests at once";
     case errc::unavailable:
-      return "Check that the nodes are running ('covey status'), list more "
-             "nodes in --node, or lower --consistency";
+      return "Check that the nodes are running and that --node or COVEY_NODES "
+             "lists them, or lower --consistency";
     case errc::timed_out:
       return "Check 'covey status' for slow or dead members, or increase "
              "--timeout-ms";

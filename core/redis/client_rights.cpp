@@ -130,6 +130,8 @@ std::optional<std::string> client_rights::lacks(keyspace_right right,
                                                 size_t database) const {
   if (has(right, database))
     return std::nullopt;
+  if (database >= by_database_.size())
+    return "the database no longer exists";
   return core::refusal(who_.cluster, may_, right,
                        (*policy_.databases)[database]);
 }

@@ -53,8 +53,14 @@ public:
   }
   /// For the log: "user app", "an anonymous client".
   std::string describe() const;
+  /// For the audit log; empty for an anonymous client.
+  const std::string& audited_user() const {
+    return policy_.active_file() != nullptr && !who_.in_file.name.empty()
+             ? who_.in_file.name
+             : who_.cluster.name();
+  }
   bool has(keyspace_right right, size_t database) const {
-    return by_database_[database] >= right;
+    return database < by_database_.size() && by_database_[database] >= right;
   }
   /// The NOAUTH or NOPERM error for a command line that is run in `database`,
   /// or nothing. A command without a rule needs the role admin.

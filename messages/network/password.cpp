@@ -1,8 +1,10 @@
 #include "covey/messages/network/password.hpp"
 
 #include "covey/core/base/base64.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
 
+#include <memory>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <stdexcept>
@@ -33,7 +35,58 @@ std::string secret_random_bytes(size_t size) {
   return result;
 }
 
+// DO NOT CHANGE: backups depend on these.
+constexpr uint32_t seal_iterations = 600'000;
+constexpr size_t seal_salt_bytes = 16;
+constexpr size_t seal_tag_bytes = 16;
+
+/// AES-256-GCM in place. Each salt gives a new key, so the nonce can be zero.
+bool run_cipher(bool encrypts, std::string key, std::string& text,
+                std::string& tag) {
+  std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)> owner{
+    EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free};
+  auto* x = owner.get();
+  std::string nonce(12, '\0');
+  auto pass_tag = [&](int how) {
+    return EVP_CIPHER_CTX_ctrl(x, how, seal_tag_bytes, tag.data()) == 1;
+  };
+  auto size = 0;
+  return x != nullptr && !key.empty()
+         && EVP_CipherInit_ex(x, EVP_aes_256_gcm(), nullptr, bytes_of(key),
+                              bytes_of(nonce), encrypts ? 1 : 0)
+              == 1
+         && EVP_CipherUpdate(x, bytes_of(text), &size, bytes_of(text),
+                             static_cast<int>(text.size()))
+              == 1
+         && (encrypts || pass_tag(EVP_CTRL_GCM_SET_TAG))
+         && EVP_CipherFinal_ex(x, bytes_of(text) + size, &size) == 1
+         && (!encrypts || pass_tag(EVP_CTRL_GCM_GET_TAG));
+}
+
 } // namespace
+
+std::string seal(std::string text, const std::string& password) {
+  auto salt = secret_random_bytes(seal_salt_bytes);
+  std::string tag(seal_tag_bytes, '\0');
+  if (!run_cipher(true, derive_key(password, salt, seal_iterations), text, tag))
+    throw std::runtime_error{"OpenSSL cannot encrypt the secrets"};
+  return salt + tag + text;
+}
+
+std::optional<std::string> unseal(const std::string& sealed,
+                                  const std::string& password) {
+  if (sealed.size() < seal_salt_bytes + seal_tag_bytes)
+    return std::nullopt;
+  auto tag = sealed.substr(seal_salt_bytes, seal_tag_bytes);
+  auto text = sealed.substr(seal_salt_bytes + seal_tag_bytes);
+  auto key
+    = derive_key(password, sealed.substr(0, seal_salt_bytes), seal_iterations);
+  return run_cipher(false, key, text, tag) ? std::optional{text} : std::nullopt;
+}
+
+std::string generate_password() {
+  return core::sha256_hex(secret_random_bytes(32)).substr(0, 32);
+}
 
 core::access_key generate_access_key() {
   constexpr std::string_view base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";

@@ -1,13 +1,14 @@
 #include "covey/runtime/config/config.hpp"
 
 #include "covey/actors/redis/commands_reference.hpp"
+#include "covey/messages/ini/config_file.hpp"
 #include "covey/runtime/config/config_cluster.hpp"
 #include "covey/runtime/config/config_environment.hpp"
-#include "covey/runtime/config/config_file.hpp"
 #include "covey/runtime/config/config_help.hpp"
 #include "covey/runtime/config/config_memory.hpp"
 #include "covey/runtime/config/config_names.hpp"
 #include "covey/runtime/config/config_schema.hpp"
+#include "covey/runtime/config/config_shortcuts.hpp"
 #include "covey/runtime/dynamodb/operations_reference.hpp"
 #include "covey/runtime/http/metrics.hpp"
 #include "covey/runtime/memcached/commands_reference.hpp"
@@ -41,10 +42,10 @@ text_list split_at_commas(const std::string& text) {
 
 /// Flags and variables need no quotes around texts, nor brackets around lists.
 knob_value argument_value(const knob& k, const std::string& text) {
-  auto value = parse_config_value(text);
+  auto value = ini::parse_config_value(text);
   if (k.type == knob_type::list && !std::holds_alternative<text_list>(value))
     return split_at_commas(text);
-  if (auto flag = parse_boolean(text); flag && k.type == knob_type::flag)
+  if (auto flag = ini::parse_boolean(text); flag && k.type == knob_type::flag)
     return *flag;
   auto textual = k.type == knob_type::text || k.type == knob_type::choice
                  || k.type == knob_type::number_or_text;
@@ -83,61 +84,27 @@ void add_defaults_without_file(config_draft& draft) {
     config.http.port = 7201;
 }
 
-/// The settings of configs/redis/, for any number of nodes.
-std::vector<override_argument> redis_preset() {
-  constexpr int databases = 16;
-  std::vector<override_argument> result{{"redis.port", "6379"},
-                                        {"redis.cluster", "false"},
-                                        {"limits.value-bytes", "16777216"}};
-  std::string names;
-  for (int i = 0; i < databases; ++i) {
-    auto name = i == 0 ? "default" : "db" + std::to_string(i);
-    result.push_back({"keyspaces." + name + ".policy", "linearizable"});
-    names.append(name).append(",");
-  }
-  result.push_back({"redis.databases", names});
-  return result;
-}
-
-std::vector<override_argument> memcached_preset() {
-  return {{"memcached.port", "11211"},
-          {"redis.port", "0"},
-          {"keyspaces.default.policy", "cache"}};
-}
-
-/// The settings of configs/dynamodb/, for any number of nodes.
-std::vector<override_argument> dynamodb_preset() {
-  return {{"dynamodb.port", "8000"},
-          {"redis.port", "0"},
-          {"keyspaces.default.policy", "siblings"},
-          {"keyspaces.dynamodb.policy", "linearizable"},
-          {"keyspaces.dynamodb.ordered", "true"},
-          {"keyspaces.dynamodb.splits", "auto"}};
-}
-
 /// Reads one configuration into a draft. Later sources override earlier ones.
 class reader {
 public:
   config_draft draft;
   std::vector<std::string> errors;
 
-  void read_preset(const std::string& name) {
-    auto* preset = name == "redis"       ? redis_preset
-                   : name == "memcached" ? memcached_preset
-                   : name == "dynamodb"  ? dynamodb_preset
-                                         : nullptr;
-    if (preset == nullptr)
-      return problem("the preset \"" + name
-                     + "\" is unknown; use --preset=redis, --preset=memcached "
-                       "or --preset=dynamodb");
-    for (const auto& x : preset())
-      take(x);
+  /// Takes the settings that no earlier source has given.
+  bool read_implied(const implied_settings& settings) {
+    source_.clear();
+    if (!settings.error.empty())
+      problem(settings.error);
+    for (const auto& [name, value] : settings.values)
+      if (draft.given.count(name) == 0)
+        take({name, value});
+    return settings.error.empty();
   }
 
   /// Returns false if the rest of the configuration is unknown.
   bool read_file(const std::string& path) {
     source_ = "config " + path + ": ";
-    auto content = read_config_file(path);
+    auto content = ini::read_config_file(path);
     if (!content.error.empty()) {
       problem(content.error);
       return false;
@@ -179,7 +146,7 @@ public:
 private:
   void problem(const std::string& line) {
     // The value that the line quotes would look correct.
-    auto invisible = line.find(no_break_space) != std::string::npos;
+    auto invisible = line.find(ini::no_break_space) != std::string::npos;
     errors.push_back(
       source_ + line
       + (invisible ? " (it contains a no-break space; retype it)" : ""));
@@ -197,7 +164,7 @@ private:
       draft.keyspaces[name.substr(keyspace_prefix.size())];
   }
 
-  void take(const file_entry& x, std::map<std::string, int>& lines) {
+  void take(const ini::file_entry& x, std::map<std::string, int>& lines) {
     auto name = x.section + "." + x.key;
     if (x.section.empty()) {
       problem(x.key + " on line " + std::to_string(x.line)
@@ -256,7 +223,10 @@ private:
 /// What the command line asks for.
 struct command_line {
   std::string file;
-  std::optional<std::string> preset;
+  /// These two are lists with commas.
+  std::string preset;
+  std::string join;
+  std::string certs;
   std::optional<std::string> reference;
   bool help = false;
   bool version = false;
@@ -266,6 +236,17 @@ struct command_line {
   std::vector<override_argument> overrides;
   std::vector<std::string> errors;
 };
+
+void take_shortcut(const std::string& name, const std::string& value,
+                   command_line& out) {
+  if (split_at_commas(value).empty() || value.front() == '-')
+    out.errors.push_back("command line: --" + name
+                         + " needs a value; see coveyd --help");
+  else if (name != "certs")
+    (name == "preset" ? out.preset : out.join) += value + ',';
+  else if (!std::exchange(out.certs, value).empty())
+    out.errors.emplace_back("command line: --certs is given twice; keep one");
+}
 
 command_line parse_arguments(const std::vector<std::string>& arguments) {
   command_line result;
@@ -291,15 +272,17 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
       std::optional<std::string> value;
       if (equals != std::string::npos)
         value = x.substr(equals + 1);
-      if (name == "config-file" && !value && i + 1 < arguments.size())
+      auto is_shortcut = name == "preset" || name == "join" || name == "certs";
+      if ((is_shortcut || name == "config-file") && !value
+          && i + 1 < arguments.size())
         value = arguments[++i];
       if (name == "config-file" && value.value_or("").empty())
         result.errors.emplace_back("command line: --config-file needs a path, "
                                    "as in --config-file=configs/single.conf");
       else if (name == "config-file")
         result.file = value.value_or("");
-      else if (name == "preset")
-        result.preset = value.value_or("");
+      else if (is_shortcut)
+        take_shortcut(name, value.value_or(""), result);
       else if (name == "reference")
         result.reference = value.value_or("");
       else
@@ -356,12 +339,19 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   if (!line.errors.empty())
     return failed(std::move(line.errors));
   reader input;
-  if (line.preset || !variables.preset.empty())
-    input.read_preset(line.preset.value_or(variables.preset));
   const auto& file = line.file.empty() ? variables.file : line.file;
   auto readable = file.empty() || input.read_file(file);
   input.read_variables(variables.settings);
   input.read_arguments(line.overrides);
+  input.draft.config.written_settings = input.draft.given;
+  auto presets
+    = split_at_commas(line.preset.empty() ? variables.preset : line.preset);
+  if (!presets.empty())
+    input.read_implied(preset_settings(presets));
+  const auto& certs = line.certs.empty() ? variables.certs : line.certs;
+  auto join = split_at_commas(line.join.empty() ? variables.join : line.join);
+  if (readable && (!certs.empty() || !join.empty()))
+    readable = input.read_implied(machine_settings(input.draft, certs, join));
   if (readable)
     input.finish(file);
   if (!input.errors.empty())
@@ -382,6 +372,12 @@ parse_result parse_node_config(int argc, const char* const* argv) {
     environment.emplace_back(*entry);
   return parse_node_config(std::vector<std::string>{argv + 1, argv + argc},
                            environment, detected_memory_mb());
+}
+
+core::port_keyspaces configured_ports(const node_config& config) {
+  return {config.redis.port != 0 ? config.redis.databases : text_list{},
+          config.memcached.port != 0 ? config.memcached.keyspace : "",
+          config.dynamodb.port != 0 ? config.dynamodb.keyspace : ""};
 }
 
 core::member own_member(const node_section& node) {

@@ -5,19 +5,28 @@
 
 #include "covey/core/base/build.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/core/flow/memory_plan.hpp"
+#include "covey/messages/ini/config_value.hpp"
 #include "covey/messages/network/tls_options.hpp"
-#include "covey/runtime/config/config_value.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace covey::runtime {
+
+using ini::foreign_value;
+using ini::knob_value;
+using ini::nearest;
+using ini::text_list;
+using ini::to_string;
+using ini::trimmed;
 
 /// DO NOT REORDER: settings.def lists the names in this order.
 enum class durability_mode : uint8_t {
@@ -89,6 +98,8 @@ struct node_config {
   std::vector<core::member> listed;
   /// Keyspaces as configured, also once `epoch` is another.
   std::vector<core::keyspace> listed_keyspaces;
+  /// The names of those in the file, the environment and the flags.
+  std::set<std::string> written_settings;
   /// This node in `epoch.members`.
   core::member_index self = 0;
   /// Hash of the epoch that the cluster began with, if `epoch` is another.
@@ -107,6 +118,8 @@ struct node_config {
 
 /// This node as its own settings describe it, without an id.
 core::member own_member(const node_section& node);
+
+core::port_keyspaces configured_ports(const node_config& config);
 
 /// Exactly one of the three is there.
 struct parse_result {

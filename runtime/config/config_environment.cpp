@@ -90,6 +90,10 @@ environment_settings read_environment(const std::vector<std::string>& entries) {
       result.file = value;
     else if (variable == "COVEYD_PRESET")
       result.preset = value;
+    else if (variable == "COVEYD_CERTS")
+      result.certs = value;
+    else if (variable == "COVEYD_JOIN")
+      result.join = value;
     else if (auto name = setting_of(variable); !name.empty())
       result.settings.push_back({variable, name, value});
     else

@@ -18,8 +18,10 @@ struct environment_setting {
 struct environment_settings {
   /// COVEYD_CONFIG_FILE, or empty.
   std::string file;
-  /// COVEYD_PRESET, or empty.
+  /// COVEYD_PRESET, COVEYD_CERTS and COVEYD_JOIN, or empty.
   std::string preset;
+  std::string certs;
+  std::string join;
   std::vector<environment_setting> settings;
   /// One line for each COVEYD_ variable that names no setting.
   std::vector<std::string> errors;

@@ -97,6 +97,17 @@ private:
                 "different port");
   }
 
+  /// Null also if the `serves` of some keyspace overrides the port's setting.
+  const core::keyspace* unsuitable_keyspace(const std::string& port,
+                                            const std::string& name) const {
+    for (const auto& ks : config_.epoch.keyspaces)
+      if (ks.serves == port)
+        return nullptr;
+    const auto* ks = config_.epoch.find_keyspace(name);
+    return ks != nullptr && !core::why_unsuitable(*ks, port).empty() ? ks
+                                                                     : nullptr;
+  }
+
   void check_memcached() {
     const auto& x = config_.memcached;
     check_name("memcached.keyspace", x.keyspace);
@@ -107,8 +118,7 @@ private:
       problem("memcached.port = " + std::to_string(x.port)
               + " is already used by node.port, http.port or redis.port; "
                 "choose a different port");
-    const auto* ks = config_.epoch.find_keyspace(x.keyspace);
-    if (ks != nullptr && !ks->is_cache() && !ks->is_linearizable())
+    if (const auto* ks = unsuitable_keyspace("memcached", x.keyspace))
       problem("memcached.keyspace = " + to_string(x.keyspace)
               + " has the policy " + core::to_string(ks->policy)
               + "; name a keyspace with the policy cache or linearizable, or "
@@ -125,8 +135,7 @@ private:
       problem("dynamodb.port = " + std::to_string(x.port)
               + " is already used by node.port, http.port, redis.port or "
                 "memcached.port; choose a different port");
-    const auto* ks = config_.epoch.find_keyspace(x.keyspace);
-    if (ks != nullptr && (!ks->layout.is_ordered || ks->default_ttl_s != 0))
+    if (unsuitable_keyspace("dynamodb", x.keyspace) != nullptr)
       problem("dynamodb.keyspace = " + to_string(x.keyspace)
               + " must be ordered and have no default TTL; give it policy = "
                 "\"linearizable\", ordered = true and splits = \"auto\", or "

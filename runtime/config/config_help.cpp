@@ -19,6 +19,12 @@ usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
                          override it. Its variable is COVEYD_PRESET.
   --preset=memcached     Behave as a Memcached server: a cache on port 11211.
   --preset=dynamodb      Serve the DynamoDB API on port 8000.
+  --preset=A,B           Serve several protocols, each from its own keyspaces,
+                         and the console on 127.0.0.1:7201.
+  --certs=DIR            Use TLS with the files of 'covey certs', which also
+                         give this node's name and address (COVEYD_CERTS).
+  --join=HOST,...        The founding nodes, each as [NAME=]HOST[:PORT]. Give
+                         every node the same list, also later ones (COVEYD_JOIN).
   --SECTION.KEY=VALUE    Override a setting from the file or the environment.
   --dump-config          Validate and print the effective settings, then exit.
   --verify               Check a stopped node's store for damage, then exit.

@@ -15,7 +15,7 @@ using option_kind = core::option_values::kind;
 constexpr std::array option_knob_types{
   knob_type::number, knob_type::flag,           knob_type::choice,
   knob_type::text,   knob_type::number_or_text, knob_type::number_or_text,
-  knob_type::text};
+  knob_type::text,   knob_type::text,           knob_type::text};
 
 std::string store_option(const core::keyspace_option& option, core::keyspace& k,
                          const knob_value& x) {

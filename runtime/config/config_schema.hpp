@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/messages/ini/config_value.hpp"
 #include "covey/runtime/config/config.hpp"
-#include "covey/runtime/config/config_value.hpp"
 
 #include <functional>
 #include <map>

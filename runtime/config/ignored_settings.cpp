@@ -29,7 +29,8 @@ std::string advice_for(const core::keyspace_option& option,
 
 std::vector<std::string>
 ignored_settings(const std::vector<core::keyspace>& configured,
-                 const core::epoch& current) {
+                 const core::epoch& current,
+                 const std::set<std::string>& written) {
   std::vector<std::string> result;
   for (const auto& wanted : configured) {
     const auto* actual = current.find_keyspace(wanted.name);
@@ -46,6 +47,10 @@ ignored_settings(const std::vector<core::keyspace>& configured,
       // members for the new replication, and always has a keyspace.
       if (actual->removed
           || (setting.key == "replication" && actual->own_group != 0))
+        continue;
+      // The operator has not asked for a default or a preset's value.
+      if (option.rules.why_fixed.empty()
+          && written.count("keyspaces." + wanted.name + "." + option.key) == 0)
         continue;
       // The cluster gives some of these options a value that the file omits.
       if (option.tag != 0 && option.value_in(wanted) == option.initial)

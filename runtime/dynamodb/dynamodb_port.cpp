@@ -83,9 +83,12 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
   out->rejection = dynamodb::too_many_connections_response();
   out->connections = &node_counters::dynamodb_clients;
   auto changes = std::make_shared<dynamodb::change_counters>();
+  out->keyspace = &core::port_keyspaces::dynamodb;
   out->start_protocol
-    = [settings = at, changes](port_host& host, const node_context& node,
-                               request_latencies& latencies) {
+    = [at, changes](port_host& host, const std::string& keyspace,
+                    const node_context& node, request_latencies& latencies) {
+        auto settings = at;
+        settings.keyspace = keyspace;
         auto worker = std::make_shared<dynamodb_worker>(
           settings, host, node, latencies.operations, changes);
         basic_protocol result;

@@ -77,6 +77,13 @@ constexpr member_rule member_rules[] = {
    [](const member_facts& m) {
      return has_failing_storage(m.own);
    }},
+  {severity::critical, "A port has no suitable keyspace",
+   "Its requests fail. Run `covey status` against the node, which names the "
+   "port and the remedy.",
+   "keyspaces.md#serve-a-keyspace-on-a-port",
+   [](const member_facts& m) {
+     return m["ports.failing"] != 0;
+   }},
   {severity::critical, "Disk full",
    "The node rejects writes but still serves reads. Free some space, delete "
    "data or add a node.",

@@ -136,6 +136,10 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
   auto view = context->newest_view();
   if (!keyspace.empty() && view->find_keyspace(keyspace) == nullptr)
     return "the keyspace does not exist";
+  // Most applications use only the first Redis database.
+  for (const auto& x : core::port_problems(view->epoch(), context->ports))
+    if (keyspace.empty() && core::database_of_port(x.port).value_or(0) == 0)
+      return "port " + x.port + " has no suitable keyspace; see 'covey status'";
   reachable_members members{*view, context->self, [&](core::member_index m) {
                               return m == context->self
                                      || context->cluster.peers[m].up;
@@ -143,7 +147,10 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
   // Probes are frequent, and only a minority needs the list of replicas.
   if (!is_in_minority(members))
     return {};
-  auto id = core::keyspace_id(keyspace.empty() ? first_database_ : keyspace);
+  auto served
+    = core::served_keyspaces(view->epoch(), {{first_database_}, {}, {}});
+  auto id
+    = core::keyspace_id(keyspace.empty() ? served.databases.at(0) : keyspace);
   for (auto& x : context->cluster.partition_hosts.replicas())
     if (x.keyspace == id && x.has_copy)
       members.voters[{id, x.partition}] = {x.voter_count, std::move(x.voters)};
@@ -175,7 +182,7 @@ void operator_port::answer(const http_request& request,
   else if (request.login && context->cluster.callers.is_enforced())
     log_in(request, reply);
   else
-    answer_user(request.path, {request.transport, {}}, reply);
+    answer_user(request.path, {request.transport, {}}, request.address, reply);
 }
 
 void operator_port::answer_health(const std::string& path,
@@ -203,6 +210,7 @@ void operator_port::answer_health(const std::string& path,
 void operator_port::log_in(const http_request& request,
                            const http_server::reply& reply) {
   auto finish = [this, path = request.path, transport = request.transport,
+                 address = request.address,
                  reply](const core::login_result& result) {
     using core::login_outcome;
     if (result.outcome != login_outcome::accepted)
@@ -211,10 +219,10 @@ void operator_port::log_in(const http_request& request,
                  : result.outcome == login_outcome::busy ? 503
                                                          : 429,
                  to_string(result.outcome));
-    server_->post(
-      [this, path, who = core::credentials{transport, result.login}, reply] {
-        answer_user(path, who, reply);
-      });
+    server_->post([this, path, who = core::credentials{transport, result.login},
+                   address, reply] {
+      answer_user(path, who, address, reply);
+    });
   };
   logins_.call(login_attempt{request.login->user, request.login->password,
                              request.address, "HTTP"},
@@ -223,18 +231,23 @@ void operator_port::log_in(const http_request& request,
 
 void operator_port::answer_user(const std::string& path,
                                 const core::credentials& who,
+                                const std::string& address,
                                 const http_server::reply& reply) {
   auto context = node();
   auto policy = context->cluster.callers.policy();
   auto may = policy->enforced ? core::permissions{*policy, who}
                               : core::permissions::unrestricted();
+  if (who.login.user.empty() && !who.name().empty())
+    context->audit(
+      {audit_entry::kind::login, "http", who.name(), address, "certificate"});
   if (may.has(core::cluster_role::monitor))
     return answer_page(
       path, std::make_shared<const caller>(caller{who, {}, policy, may}),
       reply);
-  ++context->worker.counters.denied_requests;
-  say(reply, may.is_known() ? 403 : 401,
-      core::refusal(who, may, core::cluster_role::monitor));
+  auto why = core::refusal(who, may, core::cluster_role::monitor);
+  context->audit(
+    {audit_entry::kind::refusal, "http", who.name(), address, why});
+  say(reply, may.is_known() ? 403 : 401, why);
 }
 
 void operator_port::answer_page(const std::string& path, const caller_ptr& by,

@@ -54,7 +54,7 @@ private:
   void log_in(const http_request& request, const http_server::reply& reply);
   /// Responds if access control is off, or the client has the role monitor.
   void answer_user(const std::string& path, const core::credentials& who,
-                   const http_server::reply& reply);
+                   const std::string& address, const http_server::reply& reply);
   /// `by` is null until the node serves.
   void answer_page(const std::string& path, const caller_ptr& by,
                    const http_server::reply& reply);

@@ -73,18 +73,19 @@ open_memcached_port(const node_config& config, storage::failure& error) {
                           std::max<size_t>(config.limits.value_bytes, overhead)
                             - overhead,
                           uptime_us()};
-  out->start_protocol
-    = [keyspace = at.keyspace, limits](port_host&, const node_context& worker,
-                                       request_latencies&) {
-        auto report = [&worker, limits](std::string_view group) {
-          return memcached_statistics(group, worker, limits);
-        };
-        memcached::session_config session{keyspace, limits.value_bytes, report};
-        return basic_protocol{[session](session_start start) {
-          return std::make_shared<memcached::memcached_session>(
-            std::move(start), session);
-        }};
-      };
+  out->keyspace = &core::port_keyspaces::memcached;
+  out->start_protocol = [limits](port_host&, const std::string& keyspace,
+                                 const node_context& worker,
+                                 request_latencies&) {
+    auto report = [&worker, limits](std::string_view group) {
+      return memcached_statistics(group, worker, limits);
+    };
+    memcached::session_config session{keyspace, limits.value_bytes, report};
+    return basic_protocol{[session](session_start start) {
+      return std::make_shared<memcached::memcached_session>(std::move(start),
+                                                            session);
+    }};
+  };
   return out;
 }
 

@@ -22,8 +22,7 @@ basic_port_state::start(pointer actor,
   port_protocol& protocol = *this;
   keyspace_host& host = *this;
   broker_.emplace(*actor, *actor->loop(), *config, with, protocol, host);
-  protocol_ = config->start_protocol(
-    *this, *with.node, *config->latencies[with.node->worker.index]);
+  follow_keyspace();
   return broker_->handlers().or_else(
     [this](const worker_actors& brokers) {
       if (with_.node->worker.index == 0)
@@ -31,10 +30,10 @@ basic_port_state::start(pointer actor,
     },
     [this](tick_atom) {
       // An old view may hold the memory of a cache that no longer exists.
-      refresh();
+      follow_keyspace();
       broker_->sweep();
-      if (protocol_.on_tick)
-        protocol_.on_tick();
+      if (protocol_->on_tick)
+        protocol_->on_tick();
       broker_->flush();
     },
     [this](port_timer_atom, uint64_t timer) {
@@ -43,6 +42,20 @@ basic_port_state::start(pointer actor,
         slicer().run(std::move(due.mapped()));
       broker_->flush();
     });
+}
+
+void basic_port_state::follow_keyspace() {
+  refresh();
+  if (std::exchange(protocol_epoch_, view().id()) == view().id())
+    return;
+  const auto& node = *with_.node;
+  auto served = core::served_keyspaces(view().epoch(), node.ports);
+  auto [i, is_new] = protocols_.try_emplace(served.*config_->keyspace);
+  if (is_new)
+    i->second = config_->start_protocol(*this, i->first, node,
+                                        *config_->latencies[node.worker.index]);
+  if (std::exchange(protocol_, &i->second) != &i->second)
+    broker_->drain_sessions();
 }
 
 void basic_port_state::after(uint64_t delay_ms, std::function<void()> f) {
@@ -69,7 +82,8 @@ std::shared_ptr<port_session>
 basic_port_state::open_session(new_client client) {
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;
-  return protocol_.open_session(
+  follow_keyspace();
+  return protocol_->open_session(
     {*this,
      config_->protocol,
      client.address.substr(0, client.address.rfind(':')),

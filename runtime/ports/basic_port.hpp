@@ -11,6 +11,7 @@
 #include <caf/stateful_actor.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
@@ -28,11 +29,12 @@ struct basic_protocol {
 
 /// What a protocol adds to the settings of its port.
 struct basic_port_config : port_config {
-  /// Runs on each worker when its actor starts. The arguments outlive the
-  /// result.
-  std::function<basic_protocol(port_host&, const node_context& worker,
-                               request_latencies&)>
+  /// Runs on each worker once for each keyspace that the port serves. The
+  /// arguments outlive the result.
+  std::function<basic_protocol(port_host&, const std::string& keyspace,
+                               const node_context& worker, request_latencies&)>
     start_protocol;
+  std::string core::port_keyspaces::*keyspace = nullptr;
   /// What a client gets if the port has `max_clients` connections.
   std::string rejection;
   /// Gets the number of connections.
@@ -59,6 +61,9 @@ public:
                       const basic_port_worker& with);
 
 private:
+  /// Closes the connections if the port has got another keyspace.
+  void follow_keyspace();
+
   void ask(client_op&& op, answer_to done) override;
   void count_shared_writes(size_t count) override {
     with_.node->worker.counters.puts += count;
@@ -103,8 +108,8 @@ private:
   void check_password(login_attempt x, login_handler done) override {
     broker_->check_password(with_.authenticator, std::move(x), std::move(done));
   }
-  void count_denied() override {
-    ++with_.node->worker.counters.denied_requests;
+  void audit(const audit_entry& x) override {
+    with_.node->audit(x);
   }
   uint64_t now_us() const override {
     return cache_->now_us();
@@ -135,7 +140,11 @@ private:
   std::optional<cache_access> cache_;
   std::shared_ptr<const core::access_policy> users_;
   std::mt19937_64 random_{std::random_device{}()};
-  basic_protocol protocol_;
+  /// By keyspace. Requests for an earlier keyspace may still be running.
+  std::map<std::string, basic_protocol> protocols_;
+  basic_protocol* protocol_ = nullptr;
+  /// The epoch by which `protocol_` was chosen.
+  core::epoch_id protocol_epoch_;
   std::unordered_map<uint64_t, std::function<void()>> timers_;
   uint64_t last_timer_ = 0;
   std::optional<port_broker> broker_;

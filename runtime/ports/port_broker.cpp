@@ -162,8 +162,13 @@ network::middleman_config port_broker::connection_settings() {
   };
   result.identified
     = [this](port_connections::handle x, const core::transport_identity& peer) {
-        if (auto* session = connections_.find(x))
-          protocol_.identify(*session, peer);
+        auto* session = connections_.find(x);
+        if (session == nullptr)
+          return;
+        if (!peer.name.empty())
+          worker_.node->audit({audit_entry::kind::login, config_.protocol,
+                               peer.name, self_.remote_addr(x), "certificate"});
+        protocol_.identify(*session, peer);
       };
   result.handshake_limit
     = std::max(result.handshake_limit / worker_.node->worker.count(),

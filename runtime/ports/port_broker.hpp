@@ -50,6 +50,11 @@ public:
   /// Each handler of the protocol that may run commands must end with it.
   void flush();
 
+  /// Closes each connection after its running commands.
+  void drain_sessions() {
+    connections_.drain_sessions();
+  }
+
   /// The request waits while the node is overloaded.
   void ask(client_op&& op, answer_to&& done) {
     board_.add(std::move(op), std::move(done), worker_.node->wall_us());

@@ -244,6 +244,10 @@ void port_connections::disconnect(handle x) {
 
 void port_connections::drain() {
   is_draining_ = true;
+  drain_sessions();
+}
+
+void port_connections::drain_sessions() {
   std::vector<std::shared_ptr<port_session>> all;
   all.reserve(connections_.size());
   for (const auto& [x, c] : connections_)

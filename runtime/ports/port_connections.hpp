@@ -56,6 +56,7 @@ public:
   }
   /// Drains all sessions, because the node is stopping.
   void drain();
+  void drain_sessions();
   /// Closes the drained connections whose replies have arrived.
   void close_drained();
   bool has_running_commands() const;

@@ -43,7 +43,7 @@ caf::behavior redis_gateway_state::start(
     });
     pubsub_->changes().attach(changes, settings->notifications);
   }
-  start_access(settings);
+  start_access();
   return broker_->handlers().or_else(handlers());
 }
 
@@ -134,18 +134,14 @@ void redis_gateway_state::end_turn(size_t connections) {
   mail_->flush();
 }
 
-void redis_gateway_state::start_access(
-  const std::shared_ptr<redis_gateway_config>& settings) {
+void redis_gateway_state::start_access() {
   const auto& context = node();
   redis::port_access::services services;
   services.check_password = [this](login_attempt&& x, const auto& done) {
     broker_->check_password(with_.authenticator, std::move(x), done);
   };
-  services.count_failed_login = [&context] {
-    ++context.worker.counters.failed_logins;
-  };
-  services.count_refusal = [&context] {
-    ++context.worker.counters.denied_requests;
+  services.audit = [&context](const audit_entry& x) {
+    context.audit(x);
   };
   services.info = [&context](const std::string& line) {
     context.log->info("{}", line);
@@ -154,9 +150,11 @@ void redis_gateway_state::start_access(
     context.log->warn("{}", line);
   };
   const auto& newest = adopt_newest_view();
-  core::port_policy policy{{newest, &newest->epoch().access},
-                           config().users.users(),
-                           {settings, &settings->databases}};
+  core::port_policy policy{
+    {newest, &newest->epoch().access},
+    config().users.users(),
+    set_databases(
+      core::served_keyspaces(newest->epoch(), context.ports).databases)};
   access_.emplace(*this, std::move(policy), std::move(services));
 }
 
@@ -168,6 +166,8 @@ void redis_gateway_state::refresh() {
   auto policy = access_->policy();
   policy.cluster = {newest, &newest->epoch().access};
   policy.file = config().users.users();
+  policy.databases = set_databases(
+    core::served_keyspaces(newest->epoch(), node().ports).databases);
   access_->adopt(std::move(policy));
 }
 

@@ -96,7 +96,7 @@ private:
   void end_turn(size_t connections) override;
 
   caf::message_handler handlers();
-  void start_access(const std::shared_ptr<redis_gateway_config>& settings);
+  void start_access();
   void reload_users();
   void tick();
 

@@ -24,7 +24,7 @@ void redis_node::end_request(size_t database, const ended_request& x) {
   if (!x.verb)
     return covey::end_request(*node_, nullptr, x);
   auto& worker = node_->worker;
-  const auto& keyspace = config_->databases[database];
+  const auto& keyspace = keyspace_name_of(database);
   auto id = keyspace_id_of(database);
   covey::end_request(*node_,
                      &config_->latencies[worker.index]->of(id, keyspace), x);

@@ -20,7 +20,6 @@ namespace covey::runtime {
 struct redis_gateway_config : port_config {
   size_t max_key_bytes = 1024;
   core::resp_parser::limits limits;
-  std::vector<std::string> databases;
   bool cluster = true;
   bool close_when_cut_off = true;
   std::vector<std::string> sentinel_names;
@@ -74,9 +73,6 @@ public:
   }
   uint64_t random() override {
     return random_();
-  }
-  const std::vector<std::string>& databases() const override {
-    return config_->databases;
   }
   size_t most_answer_bytes() const override {
     return 2 * config_->client_answer_bytes;

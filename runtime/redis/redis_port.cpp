@@ -22,7 +22,6 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->takes_extra_clients = true;
   out->limits.argument_bytes = config.limits.value_bytes;
   out->tracking_table_bytes = config.memory.queue_mb << 20;
-  out->databases = at.databases;
   out->cluster = at.cluster;
   out->close_when_cut_off = at.close_when_cut_off;
   out->sentinel_names = at.sentinel_names;

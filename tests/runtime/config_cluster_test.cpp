@@ -287,9 +287,12 @@ CAF_TEST(a file that omits the staleness limit agrees with any epoch) {
   core::epoch current;
   current.keyspaces = {in_file};
   current.keyspaces[0].stale_reads_ms = core::automatic_stale_reads;
-  CAF_CHECK(ignored_settings({in_file}, current).empty());
+  current.keyspaces[0].quota.max_mb = 5;
+  CAF_CHECK(ignored_settings({in_file}, current, {}).empty());
   in_file.stale_reads_ms = core::no_stale_reads;
-  CAF_CHECK_EQUAL(ignored_settings({in_file}, current).size(), 1U);
+  CAF_CHECK_EQUAL(
+    ignored_settings({in_file}, current, {"keyspaces.jobs.stale-reads"}).size(),
+    1U);
 }
 
 } // namespace config_cluster_test

@@ -2,7 +2,7 @@
 
 #define CAF_SUITE runtime.config_schema
 
-#include "covey/runtime/config/config_file.hpp"
+#include "covey/messages/ini/config_file.hpp"
 #include "covey/runtime/config/config_help.hpp"
 #include "covey/runtime/config/config_schema.hpp"
 #include "covey/tests/runtime/config_files.hpp"
@@ -128,7 +128,7 @@ CAF_TEST(defaults are within their own limits) {
 }
 
 CAF_TEST(annotated.conf lists every knob with its default and nothing else) {
-  auto content = read_config_file(annotated);
+  auto content = covey::ini::read_config_file(annotated);
   CAF_CHECK_EQUAL(content.error, "");
   CAF_REQUIRE_EQUAL(content.entries.size(), schema().size());
   for (size_t i = 0; i < schema().size(); ++i) {

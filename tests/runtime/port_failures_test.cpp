@@ -42,8 +42,8 @@ struct basic_host : port_host {
   void end_request(uint32_t, uint64_t, ended_request x) override {
     if (x.verb)
       outcomes.push_back(outcome_of(x.code));
-    if (!x.audit.empty())
-      audit.emplace_back(x.audit);
+    if (x.audit != nullptr)
+      actions.push_back(x.audit->text);
   }
   void count_shared_writes(size_t) override {}
   void deliver_events(uint32_t, core::operation_events,
@@ -76,7 +76,7 @@ struct basic_host : port_host {
     return policy;
   }
   void check_password(login_attempt, login_handler) override {}
-  void count_denied() override {}
+  void audit(const audit_entry&) override {}
   uint64_t now_us() const override {
     return 0;
   }
@@ -122,7 +122,7 @@ struct basic_host : port_host {
     = std::make_shared<core::access_policy>();
   std::deque<answer_to> pending;
   std::vector<request_outcome> outcomes;
-  std::vector<std::string> audit;
+  std::vector<std::string> actions;
 };
 
 std::string dynamodb_request(const std::string& operation) {
@@ -266,18 +266,19 @@ CAF_TEST(a destructive request is logged even if its client has disconnected) {
   dynamodb_port.reset();
   memcached_port.reset();
   host.respond(error_response(errc::timed_out, "why", true));
-  CAF_CHECK_EQUAL(host.audit, (std::vector<std::string>{
-                                "Memcached command flush_all on keyspace "
-                                "default by an anonymous client at 192.0.2.1",
-                                "DynamoDB operation DeleteTable on table "
-                                "Orders by an anonymous client at 192.0.2.1"}));
+  CAF_CHECK_EQUAL(
+    host.actions,
+    (std::vector<std::string>{"Memcached command flush_all on keyspace "
+                              "default by an anonymous client at 192.0.2.1",
+                              "DynamoDB operation DeleteTable on table "
+                              "Orders by an anonymous client at 192.0.2.1"}));
 }
 
 CAF_TEST(other requests are not logged) {
   auto response = error_response(errc::unavailable, "why");
   host.run(*memcached_port, set, response);
   host.run(*dynamodb_port, dynamodb_request("DescribeTable"), response);
-  CAF_CHECK(host.audit.empty());
+  CAF_CHECK(host.actions.empty());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,5 +1,6 @@
 #include "covey/core/cluster/access/access_change.hpp"
 
+#include "covey/core/base/hash.hpp"
 #include "covey/core/base/name.hpp"
 
 #include <algorithm>
@@ -65,8 +66,34 @@ std::string describe_user(const user& x) {
 
 } // namespace
 
+std::string encode_policy(const access_policy& x) {
+  std::string result;
+  byte_writer out{result};
+  write_policy(out, x);
+  return result;
+}
+
+std::optional<access_policy> decode_policy(std::string_view bytes) {
+  access_policy result;
+  byte_reader in{bytes};
+  if (bytes.size() > max_policy_bytes || !read_policy(in, result) || !in.done()
+      || !problem_of(result).empty())
+    return std::nullopt;
+  return result;
+}
+
+uint64_t policy_hash(const access_policy& x) {
+  return hash64(encode_policy(x));
+}
+
 std::string apply_change(access_policy& policy, const access_change& change) {
   using verb = access_change::verb;
+  if (change.what == verb::replace) {
+    if (policy_hash(policy) != change.replaced_hash)
+      return "the users were changed meanwhile; run the command again";
+    policy = change.replacement;
+    return {};
+  }
   if (change.what == verb::enable || change.what == verb::disable) {
     policy.enforced = change.what == verb::enable;
     return {};

@@ -11,7 +11,7 @@ namespace covey::core {
 
 /// For `alter`, whatever is not given stays as it is.
 struct access_change {
-  enum class verb : uint8_t { add, alter, remove, enable, disable };
+  enum class verb : uint8_t { add, alter, remove, enable, disable, replace };
 
   verb what = verb::alter;
   std::string name;
@@ -26,7 +26,15 @@ struct access_change {
   /// The IDs of access keys to remove before `new_key` is added.
   std::vector<std::string> dropped_keys;
   std::optional<access_key> new_key;
+  /// Of `replace`, which is refused unless the present policy has this hash.
+  access_policy replacement{};
+  uint64_t replaced_hash = 0;
 };
+
+std::string encode_policy(const access_policy& x);
+/// Nothing if the bytes are malformed, or if the policy has a problem.
+std::optional<access_policy> decode_policy(std::string_view bytes);
+uint64_t policy_hash(const access_policy& x);
 
 /// Returns why the change is refused, or nothing. The caller must discard the
 /// policy after a refusal, and check it with `problem_of` otherwise.

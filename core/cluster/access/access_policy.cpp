@@ -190,6 +190,22 @@ const char* to_string(cluster_role x) {
   }
 }
 
+std::optional<keyspace_right> parse_right(std::string_view text) {
+  for (auto x :
+       {keyspace_right::read, keyspace_right::write, keyspace_right::admin})
+    if (text == to_string(x))
+      return x;
+  return std::nullopt;
+}
+
+std::optional<cluster_role> parse_role(std::string_view text) {
+  for (auto x :
+       {cluster_role::none, cluster_role::monitor, cluster_role::admin})
+    if (text == to_string(x))
+      return x;
+  return std::nullopt;
+}
+
 keyspace_right user::right_on(std::string_view keyspace) const {
   if (role == cluster_role::admin)
     return keyspace_right::admin;

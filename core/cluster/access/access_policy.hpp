@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,9 @@ enum class cluster_role : uint8_t { none = 0, monitor = 1, admin = 2 };
 
 const char* to_string(keyspace_right x);
 const char* to_string(cluster_role x);
+/// "none" is not a right that can be granted.
+std::optional<keyspace_right> parse_right(std::string_view text);
+std::optional<cluster_role> parse_role(std::string_view text);
 
 /// The result of PBKDF2-HMAC-SHA256 (RFC 8018).
 struct password_hash {

@@ -44,8 +44,9 @@ bool is_given_up(const epoch& x, const member& m) {
 std::string tagged_difference(const keyspace& from, const keyspace& to) {
   std::string result;
   for (const auto& option : keyspace_options())
-    if (auto text = option.value_in(to);
-        option.tag != 0 && text != option.value_in(from)) {
+    if (auto text = option.value_in(to); option.tag != 0
+                                         && option.key != "serves"
+                                         && text != option.value_in(from)) {
       result += result.empty() ? "keyspace " + to.name + " has " : ", ";
       result += text.empty() ? "no " + option.key : option.key + ' ' + text;
     }
@@ -160,8 +161,12 @@ std::string difference(const epoch& from, const epoch& to) {
           + feed_limit_note(k));
     else if (auto tagged = tagged_difference(*old, k); !tagged.empty())
       add(tagged);
-    else if (!same_options(*old, k))
+    else if (old->serves == k.serves && !same_options(*old, k))
       add("new defaults for keyspace " + k.name);
+    if (auto port = old != nullptr ? old->serves : ""; port != k.serves)
+      add("keyspace " + k.name
+          + (k.serves.empty() ? " no longer serves " + port
+                              : " serves " + k.serves));
   }
   for (size_t i = 0; i < to.members.size(); ++i) {
     const auto& m = to.members[i];

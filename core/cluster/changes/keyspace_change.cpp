@@ -120,6 +120,13 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.closes_for_good = false;
 }
 
+/// A port moves to another keyspace within one epoch, so it always has one.
+void take_port_from_others(epoch& next, const keyspace& taker) {
+  for (auto& k : next.keyspaces)
+    if (k.serves == taker.serves && k.name != taker.name)
+      k.serves.clear();
+}
+
 /// The members that own cache slots in `x`, and their weights.
 std::map<uuid, uint32_t> cache_owners(const epoch& x) {
   std::map<uuid, uint32_t> result;
@@ -185,6 +192,7 @@ std::string describe_closing(const keyspace& x) {
 std::string change(epoch& next, const add_keyspace& x) {
   if (auto error = check_leaders(x.what, next.members); !error.empty())
     return error;
+  take_port_from_others(next, x.what);
   auto& all = next.keyspaces;
   if (auto* k = find(all, x.what.name)) {
     if (k->closes_for_good)
@@ -272,6 +280,7 @@ std::string alter_settings(epoch& next, const alter_keyspace& x,
     wanted.replication = k.replication;
   auto is_same = same_options(wanted, k) && wanted.read_only == k.read_only;
   k = std::move(wanted);
+  take_port_from_others(next, k);
   if (x.replication
       && (*x.replication != k.replication || is_changed(next, group_of(k))))
     return change_replication(next, k, x);
@@ -310,6 +319,10 @@ std::string change(epoch& next, const empty_keyspace& x) {
   if (x.remove && others == 0)
     return "cannot remove the only keyspace; add another first, or use 'covey "
            "keyspace empty'";
+  if (x.remove && !k->serves.empty())
+    return "keyspace " + x.name + " serves " + k->serves
+           + "; give that port another keyspace, or run 'covey keyspace alter "
+           + x.name + " --serves \"\"' first";
   if (k->read_only && !x.remove)
     return "keyspace " + x.name + " is read-only; run 'covey keyspace alter "
            + x.name + " --read-only off' first";

@@ -4,6 +4,7 @@
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 
 #include <algorithm>
@@ -239,6 +240,7 @@ private:
     check_partitions(label, x);
     check_cache(label, x);
     check_feed(label, x);
+    check_port(label, x);
     for (const auto& option : keyspace_options())
       if (option.tag != 0)
         check_option(label, option, x);
@@ -260,6 +262,21 @@ private:
              && (std::stoull(text) < values.min
                  || std::stoull(text) > values.max))
       problem(label + ": " + option.requirement());
+  }
+
+  void check_port(const std::string& label, const keyspace& x) {
+    if (!x.layout.is_ordered
+        && !(x.table_max_mb.empty() && x.table_max_rate.empty()))
+      problem(label
+              + ": only an ordered keyspace has tables; omit their quotas");
+    if (x.serves.empty())
+      return;
+    if (auto why = why_unsuitable(x, x.serves); !why.empty())
+      problem(why);
+    for (const auto& other : epoch_.keyspaces)
+      if (other.serves == x.serves && other.name < x.name)
+        problem(label + ": keyspace " + other.name + " also serves " + x.serves
+                + "; choose one of them");
   }
 
   void check_cache(const std::string& label, const keyspace& x) {

@@ -2,6 +2,8 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/name.hpp"
+#include "covey/core/base/parsing.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
@@ -60,10 +62,18 @@ bool take_parsed(T& out, const std::optional<T>& x) {
   return x.has_value();
 }
 
+bool is_valid_text(option_values::kind is, std::string_view text) {
+  if (is == option_values::kind::port)
+    return text.empty() || is_port_name(text);
+  return is == option_values::kind::table_limits
+           ? parse_table_limits(text).has_value()
+           : parse_name_list(text).has_value();
+}
+
 template <class T>
 bool parse_option(T& out, const option_values& values, std::string_view text) {
   if constexpr (std::is_same_v<T, std::string>) {
-    return parse_name_list(text) && take_parsed(out, {T{text}});
+    return is_valid_text(values.is, text) && take_parsed(out, {T{text}});
   } else if constexpr (std::is_same_v<T, partition_layout>) {
     out.may_split = text != "off";
     out.limits.is_automatic = text == "auto";
@@ -99,7 +109,8 @@ void apply_given(T& out, const std::optional<Given>& x) {
 std::vector<keyspace_option> make_keyspace_options() {
   using namespace option_columns;
   const option_rules may_change{};
-  const option_rules is_quota{{}, true};
+  const option_rules for_admins{{}, true};
+  const option_rules is_quota{{}, true, true};
   std::vector<keyspace_option> result;
 #define COVEY_OPTION_ROW(tag, member, asked, ...)                              \
   result.push_back(                                                            \
@@ -153,6 +164,13 @@ std::string keyspace_option::requirement() const {
              "east,west";
   if (values.is == kind::staleness)
     return result + "off, auto, or a time from 1s to 1h, such as 5s or 1500ms";
+  if (values.is == kind::port)
+    return result + "memcached, dynamodb, or redis:0 to redis:"
+           + std::to_string(max_redis_database);
+  if (values.is == kind::table_limits)
+    return result
+           + "a list of different tables with their limits, such as "
+             "Orders=500,*=50";
   const auto& xs = values.choices;
   for (size_t i = 0; i < xs.size(); ++i)
     result += (i == 0 ? "" : i + 1 == xs.size() ? " or " : ", ") + xs[i];
@@ -175,6 +193,26 @@ std::optional<std::vector<std::string>> parse_name_list(std::string_view text) {
     result.emplace_back(name);
     more = name.size() < text.size();
     text.remove_prefix(name.size() + (more ? 1 : 0));
+  }
+  return result;
+}
+
+std::optional<table_limits> parse_table_limits(std::string_view text) {
+  constexpr size_t max_bytes = 64 << 10;
+  if (text.size() > max_bytes)
+    return std::nullopt;
+  table_limits result;
+  while (!text.empty()) {
+    auto entry = take_until(text, ',');
+    auto table = take_until(entry, '=');
+    auto limit = to_number<uint32_t>(entry);
+    auto is_table
+      = !table.empty() && std::all_of(table.begin(), table.end(), [](char c) {
+          return is_name({&c, 1});
+        });
+    if (!limit || (!is_table && table != "*")
+        || !result.emplace(table, *limit).second)
+      return std::nullopt;
   }
   return result;
 }

@@ -42,7 +42,9 @@ struct option_values {
     data_centres,
     replication,
     level,
-    staleness
+    staleness,
+    port,
+    table_limits
   };
 
   kind is = kind::number;
@@ -58,7 +60,9 @@ struct option_values {
 struct option_rules {
   /// Why `alter` refuses another value. Empty if it does not.
   std::string why_fixed{};
-  /// Only a cluster's administrators set a quota, and copies do not inherit it.
+  /// Only a cluster's administrators set it, and copies do not inherit it.
+  bool needs_admin = false;
+  /// A number in `keyspace_quota`.
   bool is_quota = false;
 };
 
@@ -109,6 +113,13 @@ const std::vector<keyspace_option>& keyspace_options();
 /// Splits "east,west". Nothing if a name is invalid or repeated, or if there
 /// are more than `max_replicas`.
 std::optional<std::vector<std::string>> parse_name_list(std::string_view text);
+
+/// By the name of a table, or "*".
+using table_limits = std::map<std::string, uint32_t, std::less<>>;
+
+/// Splits "Orders=500,*=50". Nothing if a name is invalid or repeated, or if
+/// the text has more than 64 KB.
+std::optional<table_limits> parse_table_limits(std::string_view text);
 
 bool same_options(const keyspace& x, const keyspace& y);
 /// Applies the options that `change` gives, without checking them.

@@ -110,8 +110,8 @@ public:
   void end_request(size_t, const ended_request& x) override {
     if (x.verb)
       ++counted[{*x.verb, x.code}];
-    if (!x.audit.empty())
-      log.push_back("admin: " + std::string{x.audit});
+    if (x.audit != nullptr)
+      log.push_back("admin: " + x.audit->text);
   }
   void count_shared_writes(size_t count) override {
     shared_writes += count;
@@ -163,9 +163,6 @@ public:
   }
   uint64_t random() override {
     return 0;
-  }
-  const std::vector<std::string>& databases() const override {
-    return *databases_;
   }
   redis::known_scripts& scripts() override {
     return scripts_;
@@ -222,11 +219,10 @@ private:
     return {[this](const login_attempt& x, const auto& done) {
               logins.emplace_back(x, done);
             },
-            [this] {
-              ++failed_logins;
-            },
-            [this] {
-              ++refusals;
+            [this](const audit_entry& x) {
+              failed_logins
+                += x.what == audit_entry::kind::failed_login ? 1 : 0;
+              refusals += x.what == audit_entry::kind::refusal ? 1 : 0;
             },
             note, note};
   }
@@ -299,13 +295,10 @@ private:
   redis::port_workers workers_;
   std::map<std::string, core::value_state> values_;
   std::map<std::string, uint64_t> versions_;
-  std::shared_ptr<std::vector<std::string>> databases_
-    = std::make_shared<std::vector<std::string>>(
-      std::vector<std::string>{"carts", "users"});
-  redis::port_access access_{
-    *this,
-    {std::make_shared<core::access_policy>(), nullptr, databases_},
-    access_services()};
+  redis::port_access access_{*this,
+                             {std::make_shared<core::access_policy>(), nullptr,
+                              set_databases({"carts", "users"})},
+                             access_services()};
   redis::known_scripts scripts_{*shared_};
   redis::blocked_clients blocked_{*this, [] {
                                     return uint64_t{0};

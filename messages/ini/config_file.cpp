@@ -1,4 +1,4 @@
-#include "covey/runtime/config/config_file.hpp"
+#include "covey/messages/ini/config_file.hpp"
 
 #include <caf/detail/parser/read_ini.hpp>
 #include <caf/parser_state.hpp>
@@ -14,7 +14,7 @@
 #include <fstream>
 #include <utility>
 
-namespace covey::runtime {
+namespace covey::ini {
 
 namespace {
 
@@ -139,18 +139,40 @@ struct value_consumer {
   }
 };
 
+/// The line of the last word that the parser has read. The parser's own count
+/// is off by one at the start of the file and at the end of a line.
+class line_counter {
+public:
+  line_counter(const parse_state& ps, std::string_view text)
+    : ps_(ps), text_(text) {}
+
+  int line() {
+    auto read = text_.substr(0, static_cast<size_t>(ps_.i - text_.data()));
+    for (auto end = read.find_last_not_of(" \t\n") + 1; counted_ < end;
+         ++counted_)
+      line_ += text_[counted_] == '\n' ? 1 : 0;
+    return line_;
+  }
+
+private:
+  const parse_state& ps_;
+  std::string_view text_;
+  size_t counted_ = 0;
+  int line_ = 1;
+};
+
 /// Collects the entries of a section and of those inside it. Entries whose
 /// list is still being read live in `out`, hence the indirection by index.
 class section_consumer {
 public:
-  section_consumer(file_content& out, const parse_state& ps, std::string name)
-    : out_(out), ps_(ps), name_(std::move(name)) {
+  section_consumer(file_content& out, line_counter& lines, std::string name)
+    : out_(out), lines_(lines), name_(std::move(name)) {
     // nop
   }
 
   void key(std::string x) {
     key_ = std::move(x);
-    line_ = ps_.line;
+    line_ = lines_.line();
   }
 
   section_consumer begin_map() {
@@ -159,7 +181,7 @@ public:
     auto name = top ? "" : name_.empty() ? key_ : name_ + "." + key_;
     if (!top)
       out_.sections.push_back({name, line_});
-    return {out_, ps_, std::move(name)};
+    return {out_, lines_, std::move(name)};
   }
 
   list_consumer begin_list() {
@@ -179,7 +201,7 @@ public:
 
 private:
   file_content& out_;
-  const parse_state& ps_;
+  line_counter& lines_;
   std::string name_;
   std::string key_;
   int line_ = 0;
@@ -352,7 +374,8 @@ file_content parse_config_text(std::string_view as_saved) {
     return result;
   }
   parse_state ps{text.data(), text.data() + text.size()};
-  caf::detail::parser::read_ini(ps, section_consumer{result, ps, ""});
+  line_counter lines{ps, text};
+  caf::detail::parser::read_ini(ps, section_consumer{result, lines, ""});
   if (ps.code != caf::pec::success)
     result.error = explain(ps, text);
   return result;
@@ -395,4 +418,4 @@ knob_value parse_config_value(std::string_view as_given) {
   return std::move(consumer.result);
 }
 
-} // namespace covey::runtime
+} // namespace covey::ini

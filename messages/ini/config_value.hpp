@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-namespace covey::runtime {
+namespace covey::ini {
 
 /// A value that no knob accepts.
 struct foreign_value {
@@ -37,4 +37,4 @@ std::optional<bool> parse_boolean(std::string_view x);
 /// The one of `names` that is most like `x`, or empty if none is like it.
 std::string nearest(std::string_view x, const std::vector<std::string>& names);
 
-} // namespace covey::runtime
+} // namespace covey::ini

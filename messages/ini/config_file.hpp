@@ -3,13 +3,13 @@
 
 #pragma once
 
-#include "covey/runtime/config/config_value.hpp"
+#include "covey/messages/ini/config_value.hpp"
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace covey::runtime {
+namespace covey::ini {
 
 /// One `key = value`; `section` is empty outside of sections.
 struct file_entry {
@@ -44,4 +44,4 @@ file_content read_config_file(const std::string& path);
 /// Parses one value in the file's syntax; a foreign value if malformed.
 knob_value parse_config_value(std::string_view as_given);
 
-} // namespace covey::runtime
+} // namespace covey::ini

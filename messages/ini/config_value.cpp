@@ -1,11 +1,11 @@
-#include "covey/runtime/config/config_value.hpp"
+#include "covey/messages/ini/config_value.hpp"
 
 #include "covey/core/base/text.hpp"
 
 #include <algorithm>
 #include <numeric>
 
-namespace covey::runtime {
+namespace covey::ini {
 
 namespace {
 
@@ -103,4 +103,4 @@ std::string nearest(std::string_view x, const std::vector<std::string>& names) {
   return result;
 }
 
-} // namespace covey::runtime
+} // namespace covey::ini

@@ -1,0 +1,227 @@
+#include "covey/client/description/cluster_plan.hpp"
+
+#include "covey/core/base/parsing.hpp"
+#include "covey/core/cluster/changes/change_warnings.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/messages/epoch_frames.hpp"
+#include "covey/messages/keyspace_fields.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+/// A change can wait for elections, and for every member to adopt it.
+constexpr std::chrono::milliseconds min_change_timeout{30'000};
+
+std::string shown_value(const std::string& x) {
+  return x.empty() ? "\"\"" : x;
+}
+
+/// As the status reports it.
+std::string reported_value(const core::keyspace_option& option,
+                           const core::keyspace& ks) {
+  auto value = option.value_in(ks);
+  return option.key == "stale-reads" && value.empty() && ks.is_linearizable()
+           ? "off"
+           : value;
+}
+
+bool shortens_feed(const core::feed_settings& from,
+                   const core::feed_settings& to) {
+  return from.is_on()
+         && (!to.is_on() || to.retention_s < from.retention_s
+             || to.max_mb < from.max_mb);
+}
+
+/// One line for each user that differs.
+std::vector<std::string> user_differences(const core::access_policy& from,
+                                          const core::access_policy& to) {
+  std::vector<std::string> result;
+  auto text = core::difference(from, to);
+  for (std::string_view rest = text; !rest.empty();)
+    result.push_back(ini::trimmed(core::take_until(rest, ';')));
+  if (result.empty())
+    result.emplace_back("an access key has a new secret");
+  return result;
+}
+
+} // namespace
+
+std::optional<cluster_plan> cluster_plan::begin(const options& opts, client& kv,
+                                                failure& error) {
+  wire::UserRequest request;
+  request.set_verb(wire::UserRequest::EXPORT);
+  auto reply = kv.manage_users(request, opts.request);
+  error = {static_cast<errc>(reply.code()), reply.text()};
+  if (error.code != errc::none)
+    return std::nullopt;
+  if (auto epoch = core::decode_epoch(reply.configuration().epoch()))
+    return cluster_plan{std::move(*epoch), reply.configuration()};
+  error = {errc::change_refused,
+           "the cluster has a newer version than this command; upgrade covey"};
+  return std::nullopt;
+}
+
+cluster_plan::cluster_plan(core::epoch current,
+                           wire::UserReply::Configuration node)
+  : epoch_(std::move(current)), node_(std::move(node)) {}
+
+std::optional<core::keyspace>
+cluster_plan::keyspace(const std::string& name) const {
+  auto target = core::target_of(epoch_);
+  const auto* ks = target.find_keyspace(name);
+  return ks != nullptr && !ks->removed ? std::optional{*ks} : std::nullopt;
+}
+
+bool cluster_plan::keeps_own_access() const {
+  if (!epoch_.access.enforced || node_.user().empty())
+    return true;
+  const auto* me = epoch_.access.find(node_.user());
+  return me != nullptr && me->role == core::cluster_role::admin
+         && (node_.by_password() ? !me->passwords.empty() : me->by_certificate);
+}
+
+std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
+  auto made = core::make_next(epoch_, effect);
+  if (!made.next)
+    return made.error;
+  if (core::format_of(*made.next) > node_.common_format())
+    return "some member runs an older version, or has not started yet; upgrade "
+           "and start all members first";
+  const auto& databases = node_.databases();
+  auto ports = core::judge_ports(epoch_, *made.next,
+                                 {{databases.begin(), databases.end()},
+                                  node_.memcached(),
+                                  node_.dynamodb()});
+  if (!ports.refusal.empty())
+    return ports.refusal;
+  x.warnings = core::warnings_of(epoch_, *made.next);
+  x.warnings.insert(x.warnings.end(), ports.warnings.begin(),
+                    ports.warnings.end());
+  for (const auto& old : epoch_.keyspaces) {
+    const auto& next = *made.next->find_keyspace(old.name);
+    x.deletes_data = x.deletes_data || shortens_feed(old.feed, next.feed);
+    if (!old.serves.empty() && old.serves != next.serves)
+      x.warnings.push_back("keyspace " + old.name
+                           + " keeps its data, but no longer serves "
+                           + old.serves);
+  }
+  epoch_ = std::move(*made.next);
+  steps_.push_back(std::move(x));
+  return {};
+}
+
+std::string cluster_plan::set_keyspace(const std::string& name,
+                                       const described_keyspace& wanted) {
+  auto current = keyspace(name);
+  wire::KeyspaceRequest request;
+  request.set_name(name);
+  request.set_alter(current.has_value());
+  std::string details;
+  for (const auto& option : core::keyspace_options()) {
+    auto given = wanted.options.find(option.key);
+    if (given == wanted.options.end())
+      continue;
+    const auto& value = given->second.value;
+    auto old = current ? reported_value(option, *current) : option.initial;
+    auto differs
+      = value != old && (!current || value != option.value_in(*current));
+    if (current && differs && !option.rules.why_fixed.empty())
+      return "keyspace " + name + " has " + option.key + ' ' + old + ", and "
+             + option.rules.why_fixed;
+    // A given value also keeps another option from implying a different one.
+    if (differs || !current || option.key == "splits")
+      set_option(request, option, value);
+    if (differs)
+      details += (details.empty() ? "" : ", ") + option.key + ' '
+                 + (current ? shown_value(old) + " -> " : "")
+                 + shown_value(value);
+  }
+  if (current && details.empty())
+    return {};
+  request.set_together(current && !request.replication().empty());
+  request = with_default_replication(request, epoch_);
+  if (!current && request.replication().empty())
+    return "there is no keyspace " + name
+           + "; to add it, give its policy, and its replication unless it is "
+             "linearizable or a cache";
+  std::string error;
+  auto effect = change_of(request, error);
+  return effect ? add_step(
+           {request,
+            {"keyspace " + name + (current ? " changes " : " is added with ")
+             + details}},
+           *effect)
+                : error;
+}
+
+std::string cluster_plan::remove_keyspace(const std::string& name) {
+  wire::KeyspaceRequest request;
+  request.set_name(name);
+  request.set_alter(true);
+  request.set_empty(true);
+  request.set_remove(true);
+  return add_step({request, {"keyspace " + name + " is removed"}, {}, true},
+                  core::empty_keyspace{name, 1, true, false});
+}
+
+std::string cluster_plan::set_users(const core::access_policy& wanted) {
+  core::access_change effect;
+  effect.what = core::access_change::verb::replace;
+  effect.replacement = wanted;
+  effect.replaced_hash = core::policy_hash(epoch_.access);
+  if (core::encode_policy(wanted) == core::encode_policy(epoch_.access))
+    return {};
+  wire::UserRequest request;
+  request.set_verb(wire::UserRequest::REPLACE);
+  request.set_policy(core::encode_policy(wanted));
+  request.set_replaced_hash(effect.replaced_hash);
+  return add_step({request, user_differences(epoch_.access, wanted)}, effect);
+}
+
+failure
+cluster_plan::send(const options& opts, client& kv,
+                   const std::function<void(const step&)>& on_done) const {
+  auto how = opts.request;
+  how.timeout = std::max(how.timeout, min_change_timeout);
+  auto outcome_of = [](const auto& reply) {
+    return failure{static_cast<errc>(reply.code()), reply.text()};
+  };
+  for (const auto& x : steps_) {
+    const auto* users = std::get_if<wire::UserRequest>(&x.request);
+    auto outcome = users != nullptr
+                     ? outcome_of(kv.manage_users(*users, how))
+                     : outcome_of(kv.change_keyspace(
+                       std::get<wire::KeyspaceRequest>(x.request), how));
+    if (outcome.code != errc::none)
+      return outcome;
+    on_done(x);
+  }
+  return {};
+}
+
+std::vector<std::string> keyspaces_in_order(const cluster_description& x,
+                                            const core::epoch& current) {
+  std::multimap<uint32_t, std::string> ranked;
+  for (const auto& [name, ks] : x.keyspaces) {
+    auto port = ks.options.find("serves");
+    const auto* old = current.find_keyspace(name);
+    // Databases are dropped from the end of the list.
+    ranked.emplace(
+      port != ks.options.end() && !port->second.value.empty()
+        ? core::database_of_port(port->second.value).value_or(0)
+        : UINT32_MAX
+            - core::database_of_port(old != nullptr ? old->serves : "")
+                .value_or(0),
+      name);
+  }
+  std::vector<std::string> result;
+  result.reserve(ranked.size());
+  for (auto& [rank, name] : ranked)
+    result.push_back(std::move(name));
+  return result;
+}
+
+} // namespace covey::client

@@ -1,0 +1,69 @@
+// Changes to a cluster, tried on a copy of its epoch before any is sent.
+
+#pragma once
+
+#include "covey/client/command/options.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/description/description.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/ring/port_keyspaces.hpp"
+
+#include <variant>
+
+namespace covey::client {
+
+/// Each method that plans a change returns the cluster's reason for refusing
+/// it, and then leaves the plan as it was. No difference means no step.
+class cluster_plan {
+public:
+  struct step {
+    std::variant<wire::KeyspaceRequest, wire::UserRequest> request;
+    /// The difference, for people.
+    std::vector<std::string> lines;
+    std::vector<std::string> warnings{};
+    bool deletes_data = false;
+  };
+
+  /// Needs the role admin.
+  static std::optional<cluster_plan> begin(const options& opts, client& kv,
+                                           failure& error);
+
+  cluster_plan(core::epoch current, wire::UserReply::Configuration node);
+
+  /// After the steps so far.
+  const core::epoch& epoch() const {
+    return epoch_;
+  }
+  /// Nothing if there is none. Its replication is that after all rebalancing.
+  std::optional<core::keyspace> keyspace(const std::string& name) const;
+  const std::vector<step>& steps() const {
+    return steps_;
+  }
+  /// Whether the user of this command keeps the role admin and a way to log in.
+  bool keeps_own_access() const;
+
+  /// Adds or alters the keyspace. A new replication also applies to the
+  /// keyspaces that are stored with it.
+  std::string set_keyspace(const std::string& name,
+                           const described_keyspace& wanted);
+  std::string remove_keyspace(const std::string& name);
+  std::string set_users(const core::access_policy& wanted);
+
+  /// Sends the steps in order until one fails. Calls `on_done` after each.
+  failure send(const options& opts, client& kv,
+               const std::function<void(const step&)>& on_done) const;
+
+private:
+  std::string add_step(step x, const core::epoch_change& effect);
+
+  core::epoch epoch_;
+  wire::UserReply::Configuration node_;
+  std::vector<step> steps_;
+};
+
+/// In an order that leaves no port without a keyspace: by the number of their
+/// database, and last those that serve no port.
+std::vector<std::string> keyspaces_in_order(const cluster_description& x,
+                                            const core::epoch& current);
+
+} // namespace covey::client

@@ -1,0 +1,42 @@
+// The description of a cluster in a backup.
+
+#pragma once
+
+#include "covey/client/backup/manifest.hpp"
+#include "covey/client/description/cluster_plan.hpp"
+
+namespace covey::client {
+
+/// Includes the users if the caller may list them, and their secrets if `opts`
+/// has a key. Warns of what is left out.
+failure save_description(const options& opts, client& kv,
+                         const wire::StatusReply& status,
+                         saved_description& out);
+
+/// Adds what a cluster lacks of a saved description. Settings that an operator
+/// has changed from their defaults stay, and so do existing users.
+class description_restore {
+public:
+  description_restore(const options& opts, client& kv) : opts_(opts), kv_(kv) {}
+
+  /// Call it before anything is written. Returns an error, such as for a wrong
+  /// key, or nothing.
+  std::string open(const saved_description& saved);
+  /// An existing keyspace with the settings that `finish` will give it.
+  wire::KeyspaceStatus preview(wire::KeyspaceStatus ks) const;
+  /// Call it after the data, which quotas and default TTLs would affect.
+  /// Returns the exit code.
+  int finish();
+
+private:
+  void plan_keyspace(const std::string& name, cluster_plan& plan) const;
+  void plan_users(cluster_plan& plan) const;
+
+  const options& opts_;
+  client& kv_;
+  cluster_description wanted_;
+  std::optional<core::access_policy> secrets_;
+  bool has_sealed_secrets_ = false;
+};
+
+} // namespace covey::client

@@ -1,0 +1,41 @@
+// Gives the users of a description their passwords and access keys.
+
+#pragma once
+
+#include "covey/client/description/description.hpp"
+
+#include <filesystem>
+
+namespace covey::client {
+
+/// A secret comes from its file, or else stays as the cluster has it. If
+/// neither has one, a new one is generated for the file.
+class user_secrets {
+public:
+  /// Relative paths begin at `folder`.
+  user_secrets(std::filesystem::path folder, description_errors& errors)
+    : folder_(std::move(folder)), errors_(errors) {}
+
+  /// `current` is null for a new user.
+  core::user complete(const described_user& x, const core::user* current);
+
+  /// The files to create, by path.
+  const std::map<std::string, std::string>& generated() const {
+    return generated_;
+  }
+  const std::vector<std::string>& warnings() const {
+    return warnings_;
+  }
+
+private:
+  void take_password(const described_option& file, core::user& out);
+  void take_access_key(const described_option& file, core::user& out);
+  void generate(const described_option& file, const std::string& text);
+
+  std::filesystem::path folder_;
+  description_errors& errors_;
+  std::map<std::string, std::string> generated_;
+  std::vector<std::string> warnings_;
+};
+
+} // namespace covey::client
