@@ -227,6 +227,7 @@ public:
     if (runs_) {
       runs_->add_statistics(result);
       result.emplace_back("unconverted_row_bytes", rows_->unconverted_bytes());
+      result.emplace_back("conversion_blocked", rows_->is_blocked() ? 1 : 0);
     }
     return result;
   }

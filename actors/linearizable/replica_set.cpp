@@ -199,7 +199,8 @@ void replica_set::receive(core::member_index from, core::group_message x) {
     return;
   // The leader repeats the step. Other entries are slowed down by `resume`.
   if (const auto* step = std::get_if<core::raft::snapshot_step>(&x.body.body))
-    if (!step->entries.empty() && store_.rows().is_stopped())
+    if ((!step->entries.empty() && store_.rows().is_stopped())
+        || store_.session().pace(storage::partition_rows_table).stopped)
       return;
   auto i = replicas_.find(x.partition);
   auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);

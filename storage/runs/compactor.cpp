@@ -68,13 +68,17 @@ status compactor::merge_step(run_table& table,
                              const core::runs::merge_plan& plan) {
   auto view = table.view();
   auto runs = view->runs;
-  auto usable = usable_bytes(merge_reserve_divisor) / 2;
+  // The B-tree of the partitions shrinks only after many steps, and the Raft
+  // logs need the reserve meanwhile.
+  auto converts_rows = plan.drops_markers() && runs->manifest.is_converting()
+                       && !holds_records(table.id());
+  auto usable = usable_bytes(converts_rows ? 1 : merge_reserve_divisor) / 2;
   segment_job job;
   // A merge that has next to nothing left to write ends, and frees its inputs.
   job.is_indivisible = usable < smallest_segment;
   if (job.is_indivisible) {
     usable = smallest_segment;
-    if (usable_bytes(rewrite_reserve_divisor) / 2 < usable)
+    if (converts_rows || usable_bytes(rewrite_reserve_divisor) / 2 < usable)
       return report(ENOSPC);
   }
   job.drops_markers = plan.drops_markers();

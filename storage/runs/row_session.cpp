@@ -82,8 +82,8 @@ public:
     auto lease = lease_for(table);
     if (lease.table == nullptr)
       return trees_->scan(table, from, to, visit);
-    return scan_runs(*lease.table, rows_.begin_scan(from, to, false),
-                     merged_rows::order::ascending, visit);
+    return scan_runs(*lease.table, {std::string{from}, std::string{to}}, false,
+                     visit);
   }
 
   status scan_backwards(table_id table, std::string_view from,
@@ -91,8 +91,8 @@ public:
     auto lease = lease_for(table);
     if (lease.table == nullptr)
       return trees_->scan_backwards(table, from, to, visit);
-    return scan_runs(*lease.table, rows_.begin_scan(from, to, true),
-                     merged_rows::order::descending, visit);
+    return scan_runs(*lease.table, {std::string{from}, std::string{to}}, true,
+                     visit);
   }
 
 private:
@@ -176,29 +176,51 @@ private:
     return 0;
   }
 
+  /// Remembers the markers at the start of a scan, so that later scans skip
+  /// them. Within a long gap the scan starts again, which remembers that too.
   status scan_runs(const run_table& table, shared_rows::scan_range range,
-                   merged_rows::order direction, const visitor& visit) {
+                   bool is_descending, const visitor& visit) {
+    constexpr size_t long_gap_markers = 256;
+    for (;;) {
+      range = rows_.begin_scan(range.from, range.to, is_descending);
+      if (!range.to.empty() && range.from >= range.to)
+        return status::ok;
+      auto view = table.view();
+      merged_rows rows{trees_->handle(), range.from, range.to,
+                       is_descending ? merged_rows::order::descending
+                                     : merged_rows::order::ascending};
+      rows.add(*view);
+      packed_row row;
+      size_t markers = 0;
+      for (auto has_row = find_first_row(rows, range, is_descending, row);
+           has_row; has_row = rows.next(row)) {
+        markers = row.deleted ? markers + 1 : 0;
+        if (row.deleted ? markers == long_gap_markers
+                        : !visit(row.key, row.value))
+          break;
+      }
+      if (markers < long_gap_markers)
+        return rows.error() == 0 ? status::ok : status::failed;
+      (is_descending ? range.to : range.from) = row.key;
+    }
+  }
+
+  bool find_first_row(merged_rows& rows, const shared_rows::scan_range& range,
+                      bool is_descending, packed_row& row) {
     constexpr size_t min_remembered_markers = 32;
-    if (!range.to.empty() && range.from >= range.to)
-      return status::ok;
-    auto view = table.view();
-    merged_rows rows{trees_->handle(), range.from, range.to, direction};
-    rows.add(*view);
-    packed_row row;
     size_t markers = 0;
     auto has_row = rows.next(row);
     for (; has_row && row.deleted; ++markers)
       has_row = rows.next(row);
     if (markers >= min_remembered_markers && rows.error() == 0) {
-      if (has_row && direction == merged_rows::order::ascending)
-        range.to = row.key;
+      auto gap = range;
+      if (has_row && !is_descending)
+        gap.to = row.key;
       else if (has_row)
-        range.from.assign(row.key).push_back('\0');
-      rows_.note_empty(range);
+        gap.from.assign(row.key).push_back('\0');
+      rows_.note_empty(gap);
     }
-    while (has_row && (row.deleted || visit(row.key, row.value)))
-      has_row = rows.next(row);
-    return rows.error() == 0 ? status::ok : status::failed;
+    return has_row;
   }
 
   std::unique_ptr<wiredtiger_session> trees_;

@@ -1,6 +1,7 @@
 #include "covey/storage/runs/row_store.hpp"
 
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/runs/merged_rows.hpp"
 #include "covey/storage/runs/row_session.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
@@ -20,6 +21,8 @@ constexpr uint64_t shrink_divisor = 8;
 constexpr uint64_t reserved_divisor = 5;
 constexpr uint64_t required_divisor = 4;
 
+constexpr size_t rows_per_transaction = 2000;
+
 /// While its pages stay in the cache, a B-tree is faster than sorted runs.
 uint64_t max_tree_bytes(const wiredtiger_options& options) {
   return options.memtable_kb != 0 ? 4 * (options.memtable_kb << 10)
@@ -38,8 +41,11 @@ failure row_store::recover() {
   auto key = manifest_key(partition_rows_table);
   std::string_view manifest;
   auto found = trees_->get(system_table, key, manifest);
+  // Until LAYOUT names the runs, the B-tree has all rows.
   if (found == status::ok)
-    return switch_to_runs();
+    return options_.allows_rows_in_runs || has_rows_in_runs(options_.directory)
+             ? switch_to_runs()
+             : failure{};
   if (found != status::not_found)
     return unreadable_row(key);
   if (!has_rows_in_runs(options_.directory))
@@ -112,7 +118,6 @@ failure row_store::switch_to_runs() {
 }
 
 row_store::cleanup row_store::plan_cleanup() {
-  constexpr size_t rows_per_transaction = 2000;
   cleanup result;
   result.is_last = true;
   std::string end;
@@ -126,6 +131,34 @@ row_store::cleanup row_store::plan_cleanup() {
   result.removal.max_rows = rows_per_transaction;
   if (result.is_last || !end.empty())
     result.removal.doomed.push_back({partition_rows_table, {}, std::move(end)});
+  return result;
+}
+
+std::optional<row_store::cleanup> row_store::plan_sweep() {
+  auto commits = rows_.begin_scan({}, {}, false).commits;
+  auto view = runs_.rows_table()->view();
+  if (!connection_.disk_full || !view->runs->manifest.is_converting()
+      || (sweep_cursor_.empty()
+          && std::exchange(swept_commits_, commits) == commits))
+    return std::nullopt;
+  merged_rows newer{trees_->handle(), sweep_cursor_, {}};
+  newer.add(*view->active);
+  if (view->frozen)
+    newer.add(*view->frozen);
+  for (const auto& run : view->runs->manifest.runs) {
+    if (!run.segments.empty() && run.segments.front().is_unconverted())
+      break;
+    newer.add(*view->runs, run);
+  }
+  cleanup result;
+  result.is_sweep = true;
+  result.removal.max_rows = rows_per_transaction;
+  auto& doomed = result.removal.doomed;
+  for (packed_row row; doomed.size() < rows_per_transaction && newer.next(row);)
+    doomed.push_back({partition_rows_table, std::string{row.key},
+                      std::string{row.key} + '\0'});
+  sweep_cursor_ = doomed.size() == rows_per_transaction ? doomed.back().to : "";
+  result.leases = rows_.watch_leases();
   return result;
 }
 
@@ -148,10 +181,10 @@ bool row_store::step() {
     begin_if_due();
     return rows_.acquire().table != nullptr;
   }
-  if (!runs_.awaits_cleanup())
-    return false;
   if (!cleanup_)
-    cleanup_ = plan_cleanup();
+    cleanup_ = runs_.awaits_cleanup() ? plan_cleanup() : plan_sweep();
+  if (!cleanup_)
+    return false;
   if (!cleanup_->leases.expired()) {
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
     return true;
@@ -161,15 +194,16 @@ bool row_store::step() {
     removal.run(*trees_, fence);
     return removal.outcome == status::ok;
   }
-  if (shrink_tree())
+  auto sweeps_on = cleanup_->is_sweep && !sweep_cursor_.empty();
+  if (!sweeps_on && shrink_tree())
     return true;
   auto size = cleanup_->is_last ? tree_size{} : measure_tree();
   auto reserved = size.file / reserved_divisor;
   working_space_ = reserved - std::min(reserved, size.free);
   unconverted_bytes_ = size.file - size.free;
-  cleanup_.reset();
-  runs_.resume_conversion();
-  return false;
+  if (!std::exchange(cleanup_, std::nullopt)->is_sweep)
+    runs_.resume_conversion();
+  return sweeps_on;
 }
 
 } // namespace covey::storage

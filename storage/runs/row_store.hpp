@@ -41,6 +41,11 @@ public:
   uint64_t unconverted_bytes() const {
     return unconverted_bytes_;
   }
+  /// The conversion is due or has begun, and cannot go on.
+  bool is_blocked() const {
+    return unconverted_bytes_ != 0
+           && (connection_.disk_full || rows_.acquire().table == nullptr);
+  }
 
 private:
   struct tree_size {
@@ -48,18 +53,22 @@ private:
     uint64_t free = 0;
   };
 
-  /// The work after one step of the conversion.
+  /// The work after one step of the conversion, or one step of a sweep.
   struct cleanup {
     /// These may still use the B-tree's copies of the converted rows.
     std::weak_ptr<const void> leases;
     upkeep_step removal;
     bool is_last = false;
+    bool is_sweep = false;
   };
 
   tree_size measure_tree();
   void begin_if_due();
   failure switch_to_runs();
   cleanup plan_cleanup();
+  /// A full disk stops the conversion. So that deleting keys still frees space,
+  /// a sweep then removes the rows that newer ones hide from the B-tree.
+  std::optional<cleanup> plan_sweep();
   /// Returns whether the file has become smaller.
   bool shrink_tree();
 
@@ -73,6 +82,10 @@ private:
   /// Why the conversion cannot begin is logged once.
   bool has_warned_ = false;
   std::optional<cleanup> cleanup_;
+  /// Empty between two sweeps.
+  std::string sweep_cursor_;
+  /// Of the table, when the last sweep began.
+  uint64_t swept_commits_ = UINT64_MAX;
   std::atomic<uint64_t> working_space_{0};
   std::atomic<uint64_t> unconverted_bytes_{0};
 };

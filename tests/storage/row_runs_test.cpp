@@ -4,6 +4,7 @@
 #define CAF_SUITE storage.row_runs
 
 #include "covey/core/runs/empty_ranges.hpp"
+#include "covey/storage/file_system.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 #include "covey/tests/storage/every_engine.hpp"
@@ -59,6 +60,7 @@ struct fixture {
 
   void commit(const changes& all, bool skips_log = false) {
     writer->begin();
+    writer->make_room();
     if (skips_log)
       writer->skip_log();
     for (const auto& [name, value] : all)
@@ -89,6 +91,10 @@ struct fixture {
     auto found = expected.find(from);
     CAF_REQUIRE(read(*writer, table, from)
                 == (found != expected.end() ? found->second : "<not_found>"));
+    check_scans(from, to);
+  }
+
+  void check_scans(const std::string& from, const std::string& to) {
     rows wanted{expected.lower_bound(from), expected.lower_bound(to)};
     CAF_REQUIRE(scan(*writer, table, from, to) == wanted);
     rows reversed;
@@ -127,6 +133,27 @@ struct fixture {
       std::this_thread::sleep_for(std::chrono::milliseconds{5});
     }
     CAF_REQUIRE(is_converted());
+  }
+
+  template <class Condition>
+  void await(Condition holds) {
+    for (int i = 0; i < 12'000 && !holds(); ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds{5});
+    CAF_REQUIRE(holds());
+  }
+
+  /// Leaves a manifest, but no converted row and the old LAYOUT.
+  void fail_to_begin_conversion() {
+    auto obstacle = options.directory + "/LAYOUT.new";
+    std::filesystem::create_directory(obstacle);
+    store->allow_rows_in_runs(true);
+    writer->save_unlogged_rows();
+    await([this] {
+      return figure("conversion_blocked") == 1;
+    });
+    writer.reset();
+    store.reset();
+    std::filesystem::remove(obstacle);
   }
 
   temporary_directory directory;
@@ -234,6 +261,55 @@ CAF_TEST(a scan finds a row among the markers that an earlier one has passed) {
   commit(popped);
   CAF_CHECK(has_all_rows());
   commit({{key(250), "pushed"}});
+  CAF_CHECK(has_all_rows());
+}
+
+CAF_TEST(scans in both directions cross long gaps and find rows added there) {
+  convert();
+  changes removed;
+  for (uint64_t i = 0; i < keys; ++i)
+    removed[key(i)] = i % 900 == 5 ? std::optional{"kept"} : std::nullopt;
+  commit(removed);
+  for (uint64_t added : {261, 500, 649, 3999}) {
+    for (auto pass = 0; pass < 2; ++pass)
+      check_scans(key(0), key(keys));
+    commit({{key(added), "added"}});
+  }
+  CAF_CHECK(has_all_rows());
+}
+
+CAF_TEST(the setting stops a conversion that has failed to begin) {
+  fail_to_begin_conversion();
+  options.allows_rows_in_runs = false;
+  open();
+  CAF_CHECK(!has_rows_in_runs(options.directory));
+  change_rows();
+  options.allows_rows_in_runs = true;
+  open();
+  convert();
+  CAF_CHECK(has_all_rows());
+}
+
+CAF_TEST(deleting frees the tree while a full disk stops its conversion) {
+  fail_to_begin_conversion();
+  options.min_free_mb = free_bytes(options.directory).value() * 7 / 5 >> 20;
+  open();
+  auto tree_bytes = [this] {
+    return std::filesystem::file_size(options.directory + "/rows.wt");
+  };
+  auto before = tree_bytes();
+  changes removed;
+  for (uint64_t i = 0; i < keys * 3 / 4; ++i)
+    removed[key(i)].reset();
+  commit(removed);
+  await([&] {
+    return store->disk_is_full() && tree_bytes() < before * 3 / 4;
+  });
+  CAF_CHECK_EQUAL(figure("merges"), 0U);
+  CAF_CHECK(has_all_rows());
+  options.min_free_mb = 0;
+  open();
+  convert();
   CAF_CHECK(has_all_rows());
 }
 
