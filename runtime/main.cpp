@@ -205,7 +205,9 @@ void announce_ready(const covey::runtime::node_config& config, uint64_t run) {
   spdlog::info("node {} of cluster {} is ready at {}:{}, run {}",
                config.node.name, config.epoch.cluster, config.node.address,
                covey::runtime::announced_port(config.node), run);
-  if (config.has_file)
+  // Programs that read JSON lines would fail on the text.
+  if (config.has_file || config.log.format == covey::runtime::log_format::json
+      || config.log.audit_file == "-")
     return;
   std::fputs(covey::runtime::welcome_text(config).c_str(), stdout);
   std::fflush(stdout);

@@ -508,6 +508,17 @@ std::string restore_run::open_description(description_restore& settings,
   if (opts_.is_data_only || opts_.keyspace_given || !opts_.as.empty())
     return {};
   const auto& saved = chain_.back().description;
+  // Filling gaps in a cluster must not undo what its operator has changed.
+  const auto& all = chain_.back().keyspaces;
+  if (opts_.go_on && !opts_.with_description && opts_.secrets_key.empty()
+      && std::none_of(all.begin(), all.end(), [this](const auto& ks) {
+           return note_of(ks).backup() == chain_.back().id;
+         })) {
+    if (!saved.text.empty())
+      print_warning("restore", "quotas, ports and users stay as they are; "
+                               "--with-description restores them too");
+    return {};
+  }
   auto is_supported
     = !status.keyspaces().empty() && status.keyspaces(0).has_serves();
   uses_description_ = is_supported && !saved.text.empty();

@@ -163,6 +163,8 @@ struct options : cluster_options {
   std::string secrets_key;
   /// restore: ignores the backup's description.
   bool is_data_only = false;
+  /// restore: applies the description even to a cluster that is in use.
+  bool with_description = false;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

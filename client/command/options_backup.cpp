@@ -71,6 +71,11 @@ void add_restore(CLI::App& app, options& out) {
     .add_flag("--data-only", out.is_data_only,
               "Do not restore quotas, ports, caches or users")
     ->excludes("--secrets-key-file");
+  cmd
+    .add_flag(
+      "--with-description", out.with_description,
+      "Restore them also with --continue, into a cluster that is in use")
+    ->excludes("--data-only");
 }
 
 } // namespace

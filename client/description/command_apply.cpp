@@ -8,12 +8,26 @@
 #include "covey/client/description/user_secrets.hpp"
 #include "covey/client/import/json_lines.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <thread>
 
 namespace covey::client {
 
 namespace {
+
+failure why_not_formed(const wire::StatusReply& status, const core::epoch& x) {
+  const auto& members = status.members();
+  auto up = std::count_if(members.begin(), members.end(), [](const auto& m) {
+    return m.up();
+  });
+  if (2 * up <= members.size())
+    return {errc::unavailable, "no majority of the members is up"};
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  core::awaits_founding))
+    return {errc::unavailable, "the first keyspaces are being created"};
+  return {};
+}
 
 class apply_run {
 public:
@@ -65,6 +79,8 @@ private:
       failure error{static_cast<errc>(status.code()), status.text()};
       if (error.code == errc::none)
         plan_ = cluster_plan::begin(opts_, kv_, error);
+      if (error.code == errc::none && !opts_.apply.is_dry_run)
+        error = why_not_formed(status, plan_->epoch());
       if (exit_code(error.code) != exits::unavailable
           || std::chrono::steady_clock::now() >= end)
         return error;

@@ -218,10 +218,11 @@ int description_restore::finish() {
   }
   if (error.code == errc::none)
     return exits::done;
-  print_warning(
-    "restore", "the data is restored, but not all quotas, ports and users: "
-                 + to_string(error.code) + ": " + error.text
-                 + "; an administrator can repeat the command with --continue");
+  print_warning("restore",
+                "the data is restored, but not all quotas, ports and users: "
+                  + to_string(error.code) + ": " + error.text
+                  + "; an administrator can repeat the command with --continue "
+                    "--with-description");
   // Restoring data has never needed the role admin.
   return error.code == errc::permission_denied && !secrets_
            ? exits::done

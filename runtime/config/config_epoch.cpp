@@ -295,6 +295,10 @@ private:
         k.layout.has_transactions = k.layout.is_ordered;
       if (draft_.given.count(section + ".splits") == 0)
         k.layout.may_split = k.layout.has_transactions;
+      // A preset's value does not apply if the operator gives another policy.
+      if (!k.is_linearizable()
+          && config_.written_settings.count(section + ".stale-reads") == 0)
+        k.stale_reads_ms = 0;
       k.hash_tags = k.hash_tags || k.has_slot_rules();
       if (k.replication.replicas() == 0)
         k.replication.total

@@ -19,6 +19,13 @@ using setting_map = std::map<std::string, std::string>;
 // A single preset leaves `serves` empty, so that it founds the same epoch as in
 // release 0.4.
 
+void bind_linearizable(const std::string& name, const std::string& port,
+                       setting_map& out) {
+  out["keyspaces." + name + ".serves"] = port;
+  // The default depends on whether all members have started by then.
+  out["keyspaces." + name + ".stale-reads"] = "auto";
+}
+
 void add_redis_preset(bool is_combined, setting_map& out) {
   constexpr int databases = 16;
   out["redis.port"] = "6379";
@@ -29,7 +36,7 @@ void add_redis_preset(bool is_combined, setting_map& out) {
     out["redis.databases"] += name + ',';
     out["keyspaces." + name + ".policy"] = "linearizable";
     if (is_combined)
-      out["keyspaces." + name + ".serves"] = "redis:" + std::to_string(i);
+      bind_linearizable(name, "redis:" + std::to_string(i), out);
   }
 }
 
@@ -50,7 +57,7 @@ void add_dynamodb_preset(bool is_combined, setting_map& out) {
   out["keyspaces.dynamodb.ordered"] = "true";
   out["keyspaces.dynamodb.splits"] = "auto";
   if (is_combined)
-    out["keyspaces.dynamodb.serves"] = "dynamodb";
+    bind_linearizable("dynamodb", "dynamodb", out);
 }
 
 template <class Predicate>

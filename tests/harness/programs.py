@@ -20,7 +20,7 @@ STOP_SECONDS = 60
 COMMAND_SECONDS = 60
 
 # Whoever runs the tests may have set these for a cluster of theirs.
-for name in "COVEY_TLS_CERT", "COVEY_TLS_KEY", "COVEY_TLS_CA":
+for name in "COVEY_TLS_CERT", "COVEY_TLS_KEY", "COVEY_TLS_CA", "COVEY_TLS_DIR":
     os.environ.pop(name, None)
 
 Outcome = collections.namedtuple("Outcome", "code out err")

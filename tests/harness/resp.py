@@ -6,6 +6,7 @@ error, is a string that begins with its type: "+OK", "-ERR ...", ":1", ",1.5", "
 
 import asyncio
 import socket
+import ssl
 from collections.abc import Iterable, Sequence
 from typing import Any
 
@@ -45,8 +46,10 @@ class Connection:
     # The types of the aggregates that were read since the last `run` began.
     shape = b""
 
-    def __init__(self, port: int, seconds: float = 20) -> None:
+    def __init__(self, port: int, seconds: float = 20, tls: ssl.SSLContext | None = None) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), seconds)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.replies = self.socket.makefile("rb")
 
     def __enter__(self) -> "Connection":

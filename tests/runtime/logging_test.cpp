@@ -2,6 +2,7 @@
 
 #define CAF_SUITE runtime.logging
 
+#include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
@@ -75,6 +76,22 @@ CAF_TEST(a log file that was moved away is opened anew) {
   CAF_CHECK(fs::status(path).permissions()
             == (fs::perms::owner_read | fs::perms::owner_write));
   CAF_CHECK_EQUAL(start_logging(log_level::off, ""), "");
+}
+
+CAF_TEST(a flood of refusals is counted and hides no other audit entry) {
+  using kind = covey::audit_entry::kind;
+  audit_log log{"n1"};
+  for (uint64_t i = 0; i < audit_log::max_failures_per_s + 7; ++i) {
+    CAF_CHECK_EQUAL(log.line_for({kind::refusal}, i).empty(),
+                    i >= audit_log::max_failures_per_s);
+    CAF_CHECK(!log.line_for({kind::admin}, i).empty());
+  }
+  CAF_CHECK(!log.line_for({kind::failed_login}, 999'999).empty());
+  CAF_CHECK_EQUAL(
+    log.line_for({kind::refusal, "Redis", "a\n", "::1", "why"}, 1'002'000),
+    R"({"time":"1970-01-01T00:00:01.002Z","node":"n1","event":"refusal",)"
+    R"("port":"redis","user":"a\n","address":"::1","text":"why",)"
+    R"("suppressed":7})");
 }
 
 } // namespace logging_test
