@@ -124,4 +124,24 @@ void redact(wire::StatusReply& reply, const core::permissions& may) {
   reply.clear_balance();
 }
 
+void redact_tables(wire::StatusReply& reply, const caller& by) {
+  if (by.may.has(cluster_role::monitor))
+    return;
+  const auto* user
+    = by.may.is_known() ? by.policy->find(by.who.name()) : nullptr;
+  auto is_hidden = [user](const wire::TableStatus& x) {
+    return user == nullptr
+           || user->right_on(x.keyspace(), x.name()) == keyspace_right::none;
+  };
+  auto& tables = *reply.mutable_tables();
+  tables.erase(std::remove_if(tables.begin(), tables.end(), is_hidden),
+               tables.end());
+  // These lists name tables. Absent fields would mean an older release.
+  for (auto& ks : *reply.mutable_keyspaces())
+    if (!by.may.has(keyspace_right::read, ks.name())) {
+      ks.set_table_max_mb("");
+      ks.set_table_max_rate("");
+    }
+}
+
 } // namespace covey

@@ -44,5 +44,8 @@ std::string refusal(const caller& by, const wire::WatchRequest& in);
 
 /// Removes what the caller may not see from a status.
 void redact(wire::StatusReply& reply, const core::permissions& may);
+/// Without the role `monitor`, the caller sees only the DynamoDB tables on
+/// which it has a right.
+void redact_tables(wire::StatusReply& reply, const caller& by);
 
 } // namespace covey

@@ -247,6 +247,7 @@ void admin_state::finish_statuses(const statistic_list& engine,
       auto copy = reply;
       copy.set_id(waiter.request.id());
       redact(copy, waiter.by->may);
+      redact_tables(copy, *waiter.by);
       if (waiter.request.clients())
         reply_with_clients(std::move(copy), traffic.clients,
                            std::move(waiter.to));

@@ -3,6 +3,7 @@
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/member_changes.hpp"
 
@@ -108,19 +109,36 @@ void report_splits(const core::keyspace& ks, wire::KeyspaceStatus& out) {
   }
 }
 
-void report_usage(const core::keyspace& ks, keyspace_meter& meter,
-                  wire::KeyspaceStatus& out) {
-  auto total = *meter.total.lock();
-  auto& usage = *out.mutable_usage();
+void report_usage(const core::keyspace_usage& total, const usage_meter& meter,
+                  const core::keyspace_quota& quota,
+                  wire::KeyspaceStatus::Usage& usage) {
   usage.set_keys(total.data.keys);
   usage.set_bytes(total.data.bytes);
   usage.set_requests_per_second(total.rate);
   usage.set_throttled(total.is_throttled);
   usage.set_complete(total.data.is_complete);
   usage.set_estimated(total.data.is_estimate);
-  usage.set_over_quota(meter.is_full(ks.quota));
+  usage.set_over_quota(meter.is_full(quota));
   usage.set_size_rejections(meter.size_rejections);
   usage.set_rate_rejections(meter.rate_rejections);
+}
+
+void report_tables(const core::keyspace& ks, const core::keyspace_usage& total,
+                   keyspace_meter& meter, wire::StatusReply& out) {
+  core::table_quota_list quotas{ks};
+  for (const auto& x : total.data.tables) {
+    auto quota = quotas.of(x.name);
+    auto& row = *out.add_tables();
+    row.set_keyspace(ks.name);
+    row.set_name(x.name);
+    row.mutable_quota()->set_max_mb(quota.max_mb);
+    row.mutable_quota()->set_max_rate(quota.max_rate);
+    auto i = total.table_rates.find(x.id);
+    auto rate = i != total.table_rates.end() ? i->second : core::table_rate{};
+    core::data_count size{x.items, x.bytes, 0, total.data.is_complete};
+    report_usage({total.keyspace, size, rate.rate, rate.is_throttled},
+                 *meter.of_table(x.id), quota, *row.mutable_usage());
+  }
 }
 
 void report_options(const core::keyspace& ks, wire::KeyspaceStatus& out) {
@@ -151,7 +169,10 @@ void report_keyspaces(const core::epoch& epoch, keyspace_meters& meters,
     row->set_read_only(ks.read_only);
     if (ks.is_closing())
       row->set_closing(ks.closes_for_good ? "removed" : "emptied");
-    report_usage(ks, meters.of(core::keyspace_id(ks.name)), *row);
+    auto& meter = meters.of(core::keyspace_id(ks.name));
+    auto total = *meter.total.lock();
+    report_usage(total, meter, ks.quota, *row->mutable_usage());
+    report_tables(ks, total, meter, out);
     if (ks.layout.may_split)
       report_splits(ks, *row);
   }

@@ -2,9 +2,61 @@
 
 #include "covey/actors/node/keyspace_meters.hpp"
 
+#include <set>
 #include <utility>
 
 namespace covey {
+
+namespace {
+
+/// Since the last call.
+core::table_rate measure_rate(usage_meter& x, uint64_t elapsed_ms) {
+  uint64_t requests = 0;
+  for (const auto& counter : x.requests)
+    requests += counter.value;
+  uint64_t rejections = x.rate_rejections;
+  auto admitted = requests - std::exchange(x.reported_requests, requests);
+  return {(admitted * 1000 + elapsed_ms / 2) / elapsed_ms,
+          std::exchange(x.reported_rate_rejections, rejections) != rejections};
+}
+
+/// Also drops the meters of tables that are neither listed nor in use.
+void measure_tables(keyspace_meter& meter, uint64_t elapsed_ms,
+                    core::keyspace_usage& out) {
+  std::set<uint32_t> listed;
+  {
+    auto total = meter.total.lock();
+    for (const auto& x : total->data.tables)
+      listed.insert(x.id);
+  }
+  auto tables = meter.tables.lock();
+  for (auto i = tables->begin(); i != tables->end();) {
+    auto& [id, x] = *i;
+    auto rate = measure_rate(*x, elapsed_ms);
+    auto is_busy = rate.rate != 0 || rate.is_throttled;
+    if (is_busy)
+      out.table_rates[id] = rate;
+    auto is_listed = listed.count(id) != 0;
+    if (!is_listed) {
+      x->total_bytes = 0;
+      x->member_millirate = 0;
+    }
+    i = is_listed || is_busy || x.use_count() > 1 ? std::next(i)
+                                                  : tables->erase(i);
+  }
+}
+
+void adopt_tables(const core::keyspace_usage& total, keyspace_meter& meter) {
+  for (const auto& x : total.data.tables) {
+    auto table = meter.of_table(x.id);
+    auto rate = total.table_rates.find(x.id);
+    table->total_bytes = x.bytes;
+    table->member_millirate
+      = rate != total.table_rates.end() ? rate->second.member_millirate : 0;
+  }
+}
+
+} // namespace
 
 core::member_index
 usage_exchange::choose_collector(const core::cluster_view& view) const {
@@ -19,15 +71,11 @@ usage_exchange::choose_collector(const core::cluster_view& view) const {
 core::keyspace_usage usage_exchange::measure(uint32_t keyspace,
                                              uint64_t elapsed_ms) {
   auto& meter = node_->cluster.meters.of(keyspace);
-  request_counts now{0, meter.rate_rejections};
-  for (const auto& x : meter.requests)
-    now.admitted += x.value;
-  auto before
-    = std::exchange(reported_.try_emplace(keyspace, now).first->second, now);
-  return {keyspace, *meter.local.lock(),
-          ((now.admitted - before.admitted) * 1000 + elapsed_ms / 2)
-            / elapsed_ms,
-          now.rejected != before.rejected};
+  auto own = measure_rate(meter, elapsed_ms);
+  core::keyspace_usage result{keyspace, *meter.local.lock(), own.rate,
+                              own.is_throttled};
+  measure_tables(meter, elapsed_ms, result);
+  return result;
 }
 
 const core::usage_list* usage_exchange::totals(const core::cluster_view& view) {
@@ -46,6 +94,7 @@ void usage_exchange::adopt(const core::cluster_view& view,
     auto& [held, charge] = sizes_[x.keyspace];
     x.data = held.update(x.data, now_ms_);
     x.data.bytes = charge.update(x.data, ks->quota.max_mb);
+    adopt_tables(x, meter);
     *meter.total.lock() = x;
     meter.total_bytes = x.data.bytes;
     meter.member_millirate = x.member_millirate;

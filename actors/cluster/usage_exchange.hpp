@@ -30,11 +30,6 @@ public:
                frame_kind kind, std::string_view message);
 
 private:
-  struct request_counts {
-    uint64_t admitted = 0;
-    uint64_t rejected = 0;
-  };
-
   core::member_index choose_collector(const core::cluster_view& view) const;
   core::keyspace_usage measure(uint32_t keyspace, uint64_t elapsed_ms);
   /// Null while the collector is waiting for the first reports.
@@ -48,8 +43,7 @@ private:
   /// Of the last tick, which also ends the validity of `totals_`.
   uint64_t now_ms_ = 0;
   uint64_t reported_ms_ = 0;
-  /// By keyspace, at the last report.
-  std::map<uint32_t, request_counts> reported_;
+  /// By keyspace.
   std::map<uint32_t, std::pair<core::held_total, core::size_charge>> sizes_;
 };
 

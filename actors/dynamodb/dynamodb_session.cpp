@@ -1,6 +1,7 @@
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 
 #include "covey/core/base/printable.hpp"
+#include "covey/core/dynamodb/api/cors.hpp"
 #include "covey/core/dynamodb/gateway/calls.hpp"
 #include "covey/core/dynamodb/gateway/exchange.hpp"
 
@@ -156,13 +157,16 @@ void dynamodb_session::begin(reply_queue& replies, size_t bytes) {
   started_us_ = host_.now_us();
   form_ = {};
   form_.date_ms = host_.date_ms();
+  if (!context_.allowed_origins.empty())
+    form_.cors_headers = core::dynamodb::cors_headers(
+      context_.allowed_origins, reader_.request().header("origin"));
 }
 
 void dynamodb_session::serve(const http_request& request) {
   form_.keeps_alive = request.keeps_alive;
   form_.omits_body = request.method == "HEAD";
   if (request.method == "POST") {
-    // A web page of another origin cannot set this header.
+    // A web page of another origin needs a preflight to set this header.
     if (auto target = request.header("x-amz-target"); !target.empty())
       call_service(request, target);
     else
@@ -172,6 +176,10 @@ void dynamodb_session::serve(const http_request& request) {
              && request.target == "/") {
     form_.content_type = "text/plain";
     respond(200, "healthy: covey\n");
+  } else if (request.method == "OPTIONS" && !form_.cors_headers.empty()) {
+    form_.cors_headers += core::dynamodb::preflight_headers(
+      request.header("access-control-request-headers"));
+    respond(200, {});
   } else {
     finish(http_error(404, unknown_operation,
                       "Send operations with POST and an X-Amz-Target header"));
@@ -206,10 +214,12 @@ void dynamodb_session::call_service(const http_request& request,
     label_with_user_agent(activity().labels, request.header("user-agent"));
   }
   // A page whose host name is rebound to this node can set any header but this.
-  if (who->user.empty() && !request.header("origin").empty())
-    return finish(http_error(403, access_denied,
-                             "Requests from web pages are refused while access "
-                             "control is off"));
+  if (who->user.empty() && form_.cors_headers.empty()
+      && !request.header("origin").empty())
+    return finish(http_error(
+      403, access_denied,
+      "Requests from web pages are refused while access "
+      "control is off, unless their origin is in dynamodb.allowed-origins"));
   if (auto error = host_.charge_request(keyspace_id_, nullptr)) {
     host_.end_request(
       keyspace_id_, started_us_,
@@ -234,8 +244,8 @@ void dynamodb_session::call_service(const http_request& request,
 }
 
 void dynamodb_session::reject(http_reader::status why, reply_queue& replies) {
-  reader_.next();
   begin(replies, 0);
+  reader_.next();
   finish(response_to_bad_input(why));
   if (why == http_reader::status::malformed)
     return drain();

@@ -20,6 +20,7 @@ struct session_context {
   std::function<void(std::string_view operation, std::string_view outcome,
                      uint64_t started_us)>
     count_operation;
+  std::vector<std::string> allowed_origins{};
 };
 
 /// Serves one request at a time.

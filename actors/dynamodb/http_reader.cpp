@@ -175,19 +175,18 @@ status http_reader::read(std::string_view& input) {
   while (!parser.got_some() && !input.empty()
          && (input.front() == '\r' || input.front() == '\n'))
     input.remove_prefix(1);
-  if (!parser.is_header_done())
-    if (auto stop = advance(parser, input))
-      return *stop;
-  auto result = x.read_body(parser, input);
-  if (result == status::needs_input
-      && std::exchange(parser.expects_continue, false))
-    return status::expects_continue;
+  auto stop = parser.is_header_done() ? std::nullopt : advance(parser, input);
+  auto result = stop ? *stop : x.read_body(parser, input);
+  if (result == status::needs_input)
+    return !stop && std::exchange(parser.expects_continue, false)
+             ? status::expects_continue
+             : result;
+  for (size_t i = 2; i < x.parts.ends.size(); i += 2)
+    x.request.headers.emplace_back(x.parts.word(i), x.parts.word(i + 1));
   if (result != status::complete)
     return result;
   x.request.method = x.parts.word(0);
   x.request.target = x.parts.word(1);
-  for (size_t i = 2; i < x.parts.ends.size(); i += 2)
-    x.request.headers.emplace_back(x.parts.word(i), x.parts.word(i + 1));
   x.request.keeps_alive = parser.keep_alive();
   return result;
 }

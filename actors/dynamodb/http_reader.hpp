@@ -43,7 +43,8 @@ public:
   /// Removes what it has used from `input`. The rest must be passed again. A
   /// body with a declared length stays there until it is whole.
   status read(std::string_view& input);
-  /// After `complete`. Its body may refer to the input.
+  /// After `complete`. Its body may refer to the input. After an error, it has
+  /// only the headers that were read.
   const http_request& request() const;
   /// Drops the current request, so that `read` begins the next one.
   void next();

@@ -41,7 +41,8 @@ void append_decimal(uint64_t x, std::string& out) {
 
 void http_writer::write(int status, std::string_view body,
                         const response_form& form, std::string& out) {
-  out.reserve(out.size() + max_response_head_bytes + body.size());
+  out.reserve(out.size() + max_response_head_bytes + form.cors_headers.size()
+              + body.size());
   out += "HTTP/1.1 ";
   append_decimal(static_cast<uint64_t>(status), out);
   out += ' ';
@@ -59,8 +60,10 @@ void http_writer::write(int status, std::string_view body,
     ::crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size()),
     out);
   // A client of HTTP/1.0 would close the connection without the first.
-  out += form.keeps_alive ? "\r\nConnection: keep-alive\r\n\r\n"
-                          : "\r\nConnection: close\r\n\r\n";
+  out += form.keeps_alive ? "\r\nConnection: keep-alive\r\n"
+                          : "\r\nConnection: close\r\n";
+  out += form.cors_headers;
+  out += "\r\n";
   if (!form.omits_body)
     out += body;
 }

@@ -20,6 +20,8 @@ struct response_form {
   bool keeps_alive = false;
   /// For a HEAD request.
   bool omits_body = false;
+  /// Header lines, each with its CRLF. Empty unless the origin is allowed.
+  std::string cors_headers{};
 };
 
 /// One thread uses it.

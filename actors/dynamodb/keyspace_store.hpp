@@ -63,6 +63,12 @@ public:
   core::dynamodb::keyspace_regions regions() const override {
     return {host_.view().epoch(), name_};
   }
+  bool has_encrypted_disks() const override {
+    return has_encrypted_disks_;
+  }
+  void set_encrypted_disks(bool x) {
+    has_encrypted_disks_ = x;
+  }
   void set_upgraded(bool x) {
     is_upgraded_ = x;
   }
@@ -78,6 +84,7 @@ private:
   std::function<uint64_t()> now_us_;
   std::shared_ptr<change_counters> changes_;
   bool is_upgraded_ = false;
+  bool has_encrypted_disks_ = false;
 };
 
 } // namespace covey::dynamodb

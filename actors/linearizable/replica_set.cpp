@@ -372,7 +372,7 @@ void replica_set::tick(
   store_.rows().tick(
     now_us, now.disk_full || draining_,
     std::any_of(instances_.begin(), instances_.end(), [](const auto& x) {
-      return x.second->quota.max_mb != 0;
+      return x.second->quota.max_mb != 0 || !x.second->table_max_mb.empty();
     }));
   resume();
   budget_.activity.slowed_ticks += budget_.may_write ? 0 : 1;

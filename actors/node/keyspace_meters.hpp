@@ -8,17 +8,19 @@
 
 #include <atomic>
 #include <map>
+#include <memory>
 #include <vector>
 
 namespace covey {
 
-struct keyspace_meter {
+/// Of a keyspace or a DynamoDB table.
+struct usage_meter {
   /// The size of a cache line keeps the counters of two workers apart.
   struct alignas(64) worker_counter {
     std::atomic<uint64_t> value{0};
   };
 
-  explicit keyspace_meter(uint32_t workers) : requests(workers) {}
+  explicit usage_meter(uint32_t workers) : requests(workers) {}
 
   // Of this node, since its start.
   /// Those that were admitted.
@@ -26,13 +28,9 @@ struct keyspace_meter {
   std::atomic<uint64_t> size_rejections{0};
   /// Includes pauses.
   std::atomic<uint64_t> rate_rejections{0};
-
-  /// What each shard stores of a leaderless keyspace.
-  guarded<std::map<uint32_t, core::data_count>> shards;
-  /// What this node stores.
-  guarded<core::data_count> local;
-  /// Of the cluster.
-  guarded<core::keyspace_usage> total;
+  /// Two of these at the last report. Only the usage exchange uses them.
+  uint64_t reported_requests = 0;
+  uint64_t reported_rate_rejections = 0;
 
   // For the request path, which takes no lock.
   std::atomic<uint64_t> total_bytes{0};
@@ -44,9 +42,32 @@ struct keyspace_meter {
   bool is_full(const core::keyspace_quota& quota) const {
     return quota.max_mb != 0 && total_bytes >= uint64_t{quota.max_mb} << 20;
   }
+};
+
+struct keyspace_meter : usage_meter {
+  using usage_meter::usage_meter;
+
+  /// What each shard stores of a leaderless keyspace.
+  guarded<std::map<uint32_t, core::data_count>> shards;
+  /// What this node stores.
+  guarded<core::data_count> local;
+  /// Of the cluster.
+  guarded<core::keyspace_usage> total;
+  /// By ID. The usage exchange removes those of deleted tables.
+  guarded<std::map<uint32_t, std::shared_ptr<usage_meter>>> tables;
+
+  std::shared_ptr<usage_meter> of_table(uint32_t id) {
+    auto all = tables.lock();
+    auto& result = (*all)[id];
+    if (!result)
+      result
+        = std::make_shared<usage_meter>(static_cast<uint32_t>(requests.size()));
+    return result;
+  }
   /// For a removed keyspace, whose name may be used again.
   void forget_size() {
     shards.lock()->clear();
+    tables.lock()->clear();
     *local.lock() = {};
     *total.lock() = {};
     total_bytes = 0;

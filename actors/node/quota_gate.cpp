@@ -13,12 +13,11 @@ keyspace_meter& quota_gate::meter(uint32_t keyspace) {
   return *(meters_[keyspace] = &node_->cluster.meters.of(keyspace));
 }
 
-std::optional<uint64_t>
-quota_gate::take_turn(keyspace_meter& x, uint32_t max_rate, bool can_pause) {
+std::optional<uint64_t> take_rate_turn(usage_meter& x, uint32_t max_rate,
+                                       uint64_t now_us, bool can_pause) {
   double rate = max_rate;
   if (uint64_t share = x.member_millirate; share != 0)
     rate = std::min(rate, static_cast<double>(share) / 1000);
-  auto now_us = node_->wall_us();
   auto paid_ns = x.paid_until_ns.load();
   std::optional<core::rate_turn> turn;
   do {
@@ -37,7 +36,9 @@ std::optional<uint64_t> quota_gate::admit(const core::placed_keyspace& ks,
                                           bool can_pause) {
   auto& x = meter(ks.id);
   auto result
-    = ks.quota.max_rate != 0 ? take_turn(x, ks.quota.max_rate, can_pause) : 0;
+    = ks.quota.max_rate != 0
+        ? take_rate_turn(x, ks.quota.max_rate, node_->wall_us(), can_pause)
+        : 0;
   if (result)
     x.requests[node_->worker.index].value.fetch_add(1,
                                                     std::memory_order_relaxed);

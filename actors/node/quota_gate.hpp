@@ -27,13 +27,16 @@ public:
   bool is_far_over(const core::placed_keyspace& ks);
 
 private:
-  std::optional<uint64_t> take_turn(keyspace_meter& x, uint32_t max_rate,
-                                    bool can_pause);
   keyspace_meter& meter(uint32_t keyspace);
 
   node_context_ptr node_;
   core::flat_table<keyspace_meter*> meters_;
 };
+
+/// As `quota_gate::admit`, for a `max_rate` other than 0. It counts only
+/// rejections.
+std::optional<uint64_t> take_rate_turn(usage_meter& x, uint32_t max_rate,
+                                       uint64_t now_us, bool can_pause);
 
 /// The error text for a request that `quota_gate::admit` has refused.
 std::string over_rate_text(const core::keyspace& ks);

@@ -60,7 +60,8 @@ nlohmann::ordered_json merge_json(const wire::KeyspaceStatus& k) {
 }
 
 /// Null if the node is of an older release.
-nlohmann::ordered_json usage_json(const wire::KeyspaceStatus& k) {
+template <class Status>
+nlohmann::ordered_json usage_json(const Status& k) {
   if (!k.has_usage())
     return nullptr;
   const auto& x = k.usage();
@@ -73,12 +74,48 @@ nlohmann::ordered_json usage_json(const wire::KeyspaceStatus& k) {
           {"throttled", x.throttled()}};
 }
 
+nlohmann::ordered_json tables_json(const wire::StatusReply& status,
+                                   const std::string& keyspace) {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& x : status.tables())
+    if (x.keyspace() == keyspace)
+      result.push_back({{"name", x.name()},
+                        {"usage", usage_json(x)},
+                        {"quota",
+                         {{"max_mb", x.quota().max_mb()},
+                          {"max_rate", x.quota().max_rate()}}}});
+  return result;
+}
+
 /// `text` is the number of keys, or the size.
 std::string counted_cell(const wire::KeyspaceStatus::Usage& x,
                          const std::string& text) {
   if (!x.complete() && x.bytes() == 0)
     return "-";
   return x.estimated() || !x.complete() ? '~' + text : text;
+}
+
+std::string tables_text(const wire::StatusReply& s) {
+  if (s.tables().empty())
+    return {};
+  table result{
+    {"TABLE", "ITEMS", "SIZE", "REQUESTS/S", "MAX MB", "MAX RATE", "STATE"},
+    {1, 2, 3, 4, 5}};
+  auto limit = [](uint32_t x) {
+    return x == 0 ? "-" : std::to_string(x);
+  };
+  for (const auto& x : s.tables()) {
+    const auto& usage = x.usage();
+    std::string state = usage.over_quota() ? "full" : "ok";
+    if (usage.throttled())
+      state = usage.over_quota() ? "full,throttled" : "throttled";
+    result.add({x.keyspace() + '/' + x.name(),
+                counted_cell(usage, std::to_string(usage.keys())),
+                counted_cell(usage, show_bytes(usage.bytes(), quota_unit_step)),
+                std::to_string(usage.requests_per_second()),
+                limit(x.quota().max_mb()), limit(x.quota().max_rate()), state});
+  }
+  return '\n' + result.str();
 }
 
 std::string quota_line(const wire::KeyspaceStatus& k) {
@@ -287,7 +324,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
               + " and refuses requests until each partition has a majority; "
                 "to keep the data, run 'covey keyspace cancel "
               + k.name() + "'\n";
-  return text;
+  return text + tables_text(s);
 }
 
 nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
@@ -318,6 +355,7 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
        {"ordered", k.ordered()},
        {"transactions", k.transactions()},
        {"usage", usage_json(k)},
+       {"tables", tables_json(s, k.name())},
        {"quota", options_json<nlohmann::ordered_json>(k, true)}});
     result.back().update(options_json<nlohmann::ordered_json>(k));
   }

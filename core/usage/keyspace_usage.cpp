@@ -14,6 +14,47 @@ constexpr uint8_t usage_is_complete = 1;
 constexpr uint8_t usage_is_estimate = 2;
 constexpr uint8_t usage_is_throttled = 4;
 
+void write_table_sizes(byte_writer& out, const std::vector<table_size>& xs) {
+  out.varint(xs.size());
+  for (const auto& x : xs) {
+    out.u32(x.id);
+    out.varint(x.items);
+    out.varint(x.bytes);
+    out.bytes(x.name);
+  }
+}
+
+std::vector<table_size> read_table_sizes(byte_reader& in) {
+  std::vector<table_size> result;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    result.push_back(
+      {in.u32(), in.varint(), in.varint(), std::string{in.bytes()}});
+  return result;
+}
+
+void write_table_usage(byte_writer& out, const keyspace_usage& row) {
+  for (const auto& x : row.data.partitions)
+    write_table_sizes(out, x.tables.value_or(std::vector<table_size>{}));
+  write_table_sizes(out, row.data.tables);
+  out.varint(row.table_rates.size());
+  for (const auto& [id, x] : row.table_rates) {
+    out.u32(id);
+    out.varint(x.rate);
+    out.u8(x.is_throttled ? usage_is_throttled : 0);
+    out.varint(x.member_millirate);
+  }
+}
+
+void read_table_usage(byte_reader& in, keyspace_usage& row) {
+  for (auto& x : row.data.partitions)
+    x.tables = read_table_sizes(in);
+  row.data.tables = read_table_sizes(in);
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto& x = row.table_rates[in.u32()];
+    x = {in.varint(), (in.u8() & usage_is_throttled) != 0, in.varint()};
+  }
+}
+
 } // namespace
 
 void data_count::add(const data_count& x) {
@@ -54,6 +95,8 @@ std::string encode_usage(const usage_list& x) {
   }
   for (const auto& row : x)
     out.varint(row.data.garbage_bytes);
+  for (const auto& row : x)
+    write_table_usage(out, row);
   return result;
 }
 
@@ -77,6 +120,9 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
   if (in.ok() && in.remaining() > 0)
     for (auto& row : result)
       row.data.garbage_bytes = in.varint();
+  if (in.ok() && in.remaining() > 0)
+    for (auto& row : result)
+      read_table_usage(in, row);
   if (!in.ok())
     return std::nullopt;
   return result;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,10 +11,28 @@
 
 namespace covey::core {
 
+/// Of a DynamoDB table. The bytes include its indexes and streams.
+struct table_size {
+  uint32_t id = 0;
+  uint64_t items = 0;
+  uint64_t bytes = 0;
+  /// Of all partitions, only the one with the catalog knows it.
+  std::string name{};
+};
+
+/// As in `keyspace_usage`.
+struct table_rate {
+  uint64_t rate = 0;
+  bool is_throttled = false;
+  uint64_t member_millirate = 0;
+};
+
 struct partition_size {
   uint32_t id = 0;
   uint64_t keys = 0;
   uint64_t bytes = 0;
+  /// Not set by release 0.4.0.
+  std::optional<std::vector<table_size>> tables{};
 };
 
 struct data_count {
@@ -30,6 +49,8 @@ struct data_count {
   uint64_t layout = 0;
   /// Beside `bytes`: tombstones, expired values, and results kept for retries.
   uint64_t garbage_bytes = 0;
+  /// Of a total: the tables that exist, in the order of their names.
+  std::vector<table_size> tables{};
 
   /// Adds the count of other slots, or of another copy.
   void add(const data_count& x);
@@ -45,6 +66,8 @@ struct keyspace_usage {
   bool is_throttled = false;
   /// Of a total: the `rate_per_member`, in requests per 1,000 seconds.
   uint64_t member_millirate = 0;
+  /// By the table's ID, without idle tables.
+  std::map<uint32_t, table_rate> table_rates{};
 };
 
 using usage_list = std::vector<keyspace_usage>;

@@ -10,7 +10,7 @@ namespace covey::core {
 namespace {
 
 // DO NOT CHANGE: the first byte of a ledger.
-constexpr uint8_t partition_ledger_format = 1;
+constexpr uint8_t partition_ledger_format = 2;
 
 bool is_data_row(std::string_view key) {
   return key.size() > row_key::kind_prefix_bytes && key.front() == 'd';
@@ -18,14 +18,27 @@ bool is_data_row(std::string_view key) {
 
 } // namespace
 
-void partition_ledger::tally::add(std::string_view key, size_t value_bytes,
+void partition_ledger::tally::add(std::string_view key, std::string_view value,
                                   int64_t sign) {
-  auto bytes = sign * static_cast<int64_t>(key.size() + value_bytes);
-  heads += row_key::is_head(key) ? sign : 0;
-  if (row_key::is_head(key) || row_key::is_expiry(key))
-    key_bytes += bytes;
-  else if (is_data_row(key))
+  auto bytes = sign * static_cast<int64_t>(key.size() + value.size());
+  if (!is_data_row(key))
+    return;
+  auto is_head = row_key::is_head(key);
+  if (!is_head && !row_key::is_expiry(key)) {
     element_bytes += bytes;
+    return;
+  }
+  heads += is_head ? sign : 0;
+  key_bytes += bytes;
+  // The user's key follows a slot or a time.
+  auto start = row_key::kind_prefix_bytes
+               + (is_head ? sizeof(uint16_t) : sizeof(uint64_t));
+  if (key.size() <= start || key[start] != table_tally::first_key_byte)
+    return;
+  if (is_head)
+    tables.add_head(key.substr(start), value, bytes);
+  else
+    tables.add_expiry(key.substr(start), bytes);
 }
 
 partition_ledger::partition_ledger(row_reader& table)
@@ -38,7 +51,7 @@ partition_ledger::partition_ledger(row_reader& table)
   };
   for (auto* x : {&count_, &scanned_})
     if (in.u8() != 0)
-      *x = tally{number(), number(), number()};
+      *x = tally{number(), number(), number(), table_tally{in}};
   cursor_ = in.bytes();
   if (!in.done() || table.failed())
     count_ = scanned_ = std::nullopt;
@@ -49,12 +62,16 @@ std::string partition_ledger::encode() const {
   byte_writer out{result};
   out.u8(partition_ledger_format);
   out.bytes(totals_);
-  for (const auto& x : {count_, scanned_}) {
+  auto write = [&out](const std::optional<tally>& x) {
     out.u8(x ? 1 : 0);
-    if (x)
-      for (auto number : {x->heads, x->key_bytes, x->element_bytes})
-        out.u64(static_cast<uint64_t>(number));
-  }
+    if (!x)
+      return;
+    for (auto number : {x->heads, x->key_bytes, x->element_bytes})
+      out.u64(static_cast<uint64_t>(number));
+    x->tables.write(out);
+  };
+  write(count_);
+  write(scanned_);
   out.bytes(cursor_);
   return result;
 }
@@ -68,9 +85,9 @@ void partition_ledger::note(row_reader& table, std::string_view key,
   auto old = table.get(key);
   auto replace_in = [&](tally& x) {
     if (old)
-      x.add(key, old->size(), -1);
+      x.add(key, *old, -1);
     if (value)
-      x.add(key, value->size(), 1);
+      x.add(key, *value, 1);
   };
   if (count_)
     replace_in(*count_);
@@ -87,7 +104,7 @@ scan_step partition_ledger::scan(row_reader& table, uint64_t budget) {
   scan_step step;
   table.scan(scanned_ ? cursor_ : std::string{}, partition_ledger_row,
              [&](std::string_view key, std::string_view value) {
-               sum.add(key, value.size(), 1);
+               sum.add(key, value, 1);
                step.work += work_of_row(value.size());
                if (step.work >= budget)
                  next.assign(key).push_back('\0');
@@ -98,7 +115,7 @@ scan_step partition_ledger::scan(row_reader& table, uint64_t budget) {
     return step;
   cursor_ = std::move(next);
   step.ends_pass = cursor_.empty();
-  scanned_ = sum;
+  scanned_ = std::move(sum);
   if (step.ends_pass)
     count_ = std::exchange(scanned_, std::nullopt);
   return step;
@@ -119,7 +136,8 @@ partition_size partition_ledger::size(uint32_t partition,
   return {partition, std::min(keys, heads),
           without_removed(count.key_bytes)
             + (shares_elements ? at_least_zero(count.element_bytes) / 2
-                               : without_removed(count.element_bytes))};
+                               : without_removed(count.element_bytes)),
+          count.tables.sizes(keys)};
 }
 
 } // namespace covey::core

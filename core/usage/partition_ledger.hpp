@@ -5,6 +5,7 @@
 #include "covey/core/linearizable/rows/row_layer.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
 #include "covey/core/usage/scan_pace.hpp"
+#include "covey/core/usage/table_tally.hpp"
 
 namespace covey::core {
 
@@ -47,8 +48,9 @@ private:
     /// Of heads and expiry rows.
     int64_t key_bytes = 0;
     int64_t element_bytes = 0;
+    table_tally tables{};
 
-    void add(std::string_view key, size_t value_bytes, int64_t sign);
+    void add(std::string_view key, std::string_view value, int64_t sign);
   };
 
   /// The table's `row_key::totals`, which every write of a key changes.

@@ -21,6 +21,20 @@ double rate_per_member(uint32_t max_rate, std::vector<uint64_t> demands) {
   return left / static_cast<double>(members);
 }
 
+table_quota_list::table_quota_list(const keyspace& ks)
+  : max_mb_(parse_table_limits(ks.table_max_mb).value_or(table_limits{})),
+    max_rate_(parse_table_limits(ks.table_max_rate).value_or(table_limits{})) {}
+
+keyspace_quota table_quota_list::of(std::string_view table) const {
+  auto limit_in = [table](const table_limits& limits) -> uint32_t {
+    for (auto name : {table, std::string_view{"*"}})
+      if (auto i = limits.find(name); i != limits.end())
+        return i->second;
+    return 0;
+  };
+  return {limit_in(max_mb_), limit_in(max_rate_)};
+}
+
 std::optional<rate_turn> take_from_rate(uint64_t paid_until_ns, uint64_t now_ns,
                                         double rate, bool can_pause) {
   constexpr uint64_t second_ns = 1'000'000'000;

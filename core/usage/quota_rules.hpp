@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
@@ -15,6 +16,19 @@ namespace covey::core {
 /// `max_rate`, for max-min fairness: members that want less than an equal share
 /// get what they want, and the others divide the rest.
 double rate_per_member(uint32_t max_rate, std::vector<uint64_t> demands);
+
+/// The quotas that a keyspace gives its DynamoDB tables.
+class table_quota_list {
+public:
+  table_quota_list() = default;
+  explicit table_quota_list(const keyspace& ks);
+
+  keyspace_quota of(std::string_view table) const;
+
+private:
+  table_limits max_mb_;
+  table_limits max_rate_;
+};
 
 struct rate_turn {
   uint64_t paid_until_ns = 0;

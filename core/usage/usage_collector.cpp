@@ -47,27 +47,95 @@ data_count total_of_slots(const keyspace& ks, const count_list& counts) {
   return result;
 }
 
+using replica_sizes = std::vector<const partition_size*>;
+
+/// The median ignores a replica that lags. Null if there is none.
+const partition_size* median_replica(replica_sizes sizes) {
+  std::sort(sizes.begin(), sizes.end(), [](const auto* x, const auto* y) {
+    return x->bytes < y->bytes;
+  });
+  return sizes.empty() ? nullptr : sizes[(sizes.size() - 1) / 2];
+}
+
+/// `replicas` is by partition. Empty if only older releases report one of them.
+std::vector<table_size>
+total_of_tables(const keyspace& ks,
+                const std::unordered_map<uint32_t, replica_sizes>& replicas) {
+  auto catalog = partition_with_key(ks, catalog_group).id;
+  std::map<uint32_t, table_size> sums;
+  for (const auto& [partition, sizes] : replicas) {
+    replica_sizes with_tables;
+    for (const auto* x : sizes)
+      if (x->tables)
+        with_tables.push_back(x);
+    const auto* median = median_replica(std::move(with_tables));
+    if (median == nullptr || !median->tables)
+      return {};
+    for (const auto& x : *median->tables) {
+      auto& sum = sums[x.id];
+      sum.id = x.id;
+      sum.items += x.items;
+      sum.bytes += x.bytes;
+      // The source of a split may still have an outdated copy of the catalog.
+      if (partition == catalog)
+        sum.name = x.name;
+    }
+  }
+  // After FLUSHDB, two tables can briefly have one name.
+  std::map<std::string_view, const table_size*> by_name;
+  for (const auto& [id, x] : sums)
+    if (!x.name.empty())
+      by_name[x.name] = &x;
+  std::vector<table_size> result;
+  result.reserve(by_name.size());
+  for (const auto& [name, x] : by_name)
+    result.push_back(*x);
+  return result;
+}
+
 data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
-  std::unordered_map<uint32_t, std::vector<partition_size>> replicas;
+  std::unordered_map<uint32_t, replica_sizes> replicas;
   for (const auto* count : counts)
     if (count->layout == layout_version(ks))
       for (const auto& x : count->partitions)
-        replicas[x.id].push_back(x);
+        replicas[x.id].push_back(&x);
   data_count result{0, 0, 0, true};
+  if (ks.layout.is_ordered)
+    result.tables = total_of_tables(ks, replicas);
   for (const auto& range : partition_ranges(ks)) {
-    auto& sizes = replicas[range.id];
-    result.is_complete = result.is_complete && !sizes.empty();
-    if (sizes.empty())
+    const auto* median = median_replica(replicas[range.id]);
+    result.is_complete = result.is_complete && median != nullptr;
+    if (median == nullptr)
       continue;
-    // The median ignores a replica that lags.
-    std::sort(sizes.begin(), sizes.end(), [](const auto& x, const auto& y) {
-      return x.bytes < y.bytes;
-    });
-    const auto& median = sizes[(sizes.size() - 1) / 2];
-    result.keys += median.keys;
-    result.bytes += median.bytes;
+    result.keys += median->keys;
+    result.bytes += median->bytes;
   }
   return result;
+}
+
+/// For keyspaces and tables.
+template <class Usage>
+void sum_rates(const std::vector<const Usage*>& members, uint32_t max_rate,
+               Usage& total) {
+  std::vector<uint64_t> demands;
+  for (const auto* x : members) {
+    total.rate += x->rate;
+    total.is_throttled = total.is_throttled || x->is_throttled;
+    demands.push_back(x->is_throttled ? UINT64_MAX : x->rate);
+  }
+  total.member_millirate = static_cast<uint64_t>(
+    1000 * rate_per_member(max_rate, std::move(demands)));
+}
+
+void sum_table_rates(const std::vector<const keyspace_usage*>& members,
+                     const table_quota_list& quotas, keyspace_usage& total) {
+  std::unordered_map<uint32_t, std::vector<const table_rate*>> rates;
+  for (const auto* row : members)
+    for (const auto& [id, x] : row->table_rates)
+      rates[id].push_back(&x);
+  for (const auto& x : total.data.tables)
+    if (auto i = rates.find(x.id); i != rates.end())
+      sum_rates(i->second, quotas.of(x.name).max_rate, total.table_rates[x.id]);
 }
 
 } // namespace
@@ -101,20 +169,17 @@ std::optional<usage_list> usage_collector::totals(const epoch& x,
       continue;
     auto& total = result.emplace_back();
     total.keyspace = keyspace_id(ks.name);
+    const auto& members = rows[total.keyspace];
     count_list counts;
-    std::vector<uint64_t> demands;
-    for (const auto* row : rows[total.keyspace]) {
-      total.rate += row->rate;
-      total.is_throttled = total.is_throttled || row->is_throttled;
-      demands.push_back(row->is_throttled ? UINT64_MAX : row->rate);
+    counts.reserve(members.size());
+    for (const auto* row : members)
       counts.push_back(&row->data);
-    }
-    total.member_millirate = static_cast<uint64_t>(
-      1000 * rate_per_member(ks.quota.max_rate, std::move(demands)));
     // A cache has one copy, and the items of a member that is down are gone.
     total.data = ks.is_cache()          ? sum_of(counts)
                  : ks.is_linearizable() ? total_of_partitions(ks, counts)
                                         : total_of_slots(ks, counts);
+    sum_rates(members, ks.quota.max_rate, total);
+    sum_table_rates(members, table_quota_list{ks}, total);
   }
   return result;
 }
@@ -125,10 +190,10 @@ data_count held_total::update(const data_count& next, uint64_t now_ms) {
     complete_ = next;
     complete_ms_ = now_ms;
   }
-  auto result
-    = now_ms < complete_ms_ + max_gap_ms && complete_.bytes > next.bytes
-        ? complete_
-        : next;
+  auto is_held = complete_.is_complete && now_ms < complete_ms_ + max_gap_ms;
+  auto result = is_held && complete_.bytes > next.bytes ? complete_ : next;
+  if (is_held)
+    result.tables = complete_.tables;
   result.is_complete = next.is_complete;
   return result;
 }

@@ -3,6 +3,9 @@
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 #include "covey/actors/dynamodb/keyspace_store.hpp"
 #include "covey/actors/node/member_features.hpp"
+#include "covey/core/base/printable.hpp"
+#include "covey/core/dynamodb/api/cors.hpp"
+#include "covey/runtime/dynamodb/table_gate.hpp"
 #include "covey/runtime/port_opening.hpp"
 
 namespace covey::runtime {
@@ -17,11 +20,14 @@ public:
                   std::shared_ptr<dynamodb::change_counters> changes)
     : node_(node),
       store_(host, settings.keyspace, node.wall_us, std::move(changes)),
-      service_(store_), context_{service_,
-                                 settings.keyspace,
-                                 settings.deduplicate_retries,
-                                 dynamodb::http_writer{host.random()},
-                                 {}} {
+      quotas_(host, node, core::keyspace_id(settings.keyspace)),
+      service_(store_, &quotas_), context_{service_,
+                                           settings.keyspace,
+                                           settings.deduplicate_retries,
+                                           dynamodb::http_writer{host.random()},
+                                           {}} {
+    store_.set_encrypted_disks(settings.encrypted_disks);
+    context_.allowed_origins = settings.allowed_origins;
     context_.count_operation
       = [&node, &latencies](std::string_view operation,
                             std::string_view outcome, uint64_t started_us) {
@@ -40,6 +46,7 @@ public:
   void tick() {
     check_releases();
     report_counters();
+    quotas_.tick();
   }
 
 private:
@@ -67,6 +74,7 @@ private:
 
   const node_context& node_;
   dynamodb::keyspace_store store_;
+  table_gate quotas_;
   core::dynamodb::service service_;
   dynamodb::session_context context_;
   core::dynamodb::background_counters reported_;
@@ -77,6 +85,13 @@ private:
 std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
                                                       storage::failure& error) {
   const auto& at = config.dynamodb;
+  for (const auto& x : at.allowed_origins)
+    if (!core::dynamodb::is_origin(x)) {
+      error = "dynamodb.allowed-origins: '" + core::printable_text(x, x.size())
+              + "' is not an origin; write SCHEME://HOST[:PORT] in lower case, "
+                "without a path, a wildcard or the default port";
+      return nullptr;
+    }
   auto out = open_basic_port("dynamodb", config, at, error);
   if (!out)
     return nullptr;

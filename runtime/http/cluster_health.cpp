@@ -347,6 +347,31 @@ void find_in_keyspaces(const wire::StatusReply& status, cluster_health& out) {
        "sharing.md"});
 }
 
+void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
+  std::vector<std::string> full;
+  std::vector<std::string> throttled;
+  for (const auto& x : status.tables()) {
+    if (x.usage().over_quota())
+      full.push_back(x.keyspace() + '/' + x.name());
+    if (x.usage().throttled())
+      throttled.push_back(x.keyspace() + '/' + x.name());
+  }
+  if (!full.empty())
+    out.findings.push_back(
+      {severity::warning,
+       "Tables over their size quota: " + list_of_names(full),
+       "Puts and updates are rejected. Delete items, or raise the quota with "
+       "`covey keyspace alter NAME --table-max-mb LIST`.",
+       "dynamodb.md#limit-a-table"});
+  if (!throttled.empty())
+    out.findings.push_back(
+      {severity::warning,
+       "Tables throttled by their rate quota: " + list_of_names(throttled),
+       "Requests are rejected. Slow the clients down, or raise the quota with "
+       "`covey keyspace alter NAME --table-max-rate LIST`.",
+       "dynamodb.md#limit-a-table"});
+}
+
 void find_in_backups(const cluster_survey& survey, cluster_health& out) {
   auto completed_s = survey.last_backup.completed_us() / 1'000'000;
   if (completed_s == 0)
@@ -373,6 +398,7 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   find_in_partitions(result);
   find_in_changes(survey, result);
   find_in_keyspaces(survey.status, result);
+  find_in_tables(survey.status, result);
   find_in_backups(survey, result);
   find_outage_risks(survey.status, table, result);
   std::stable_sort(result.findings.begin(), result.findings.end(),

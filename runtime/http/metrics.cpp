@@ -57,6 +57,16 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_rejections_total", "counter", "keyspace,quota",
    "Requests that this node has refused or delayed for the `size` or `rate` "
    "quota."},
+  {"table_keys", "gauge", "keyspace,table", "Items of a DynamoDB table."},
+  {"table_bytes", "gauge", "keyspace,table",
+   "Its size, with indexes and streams."},
+  {"table_requests_per_second", "gauge", "keyspace,table",
+   "As for a keyspace."},
+  {"table_quota_bytes", "gauge", "keyspace,table", "Its size quota, or 0."},
+  {"table_quota_requests_per_second", "gauge", "keyspace,table",
+   "Its rate quota, or 0."},
+  {"table_quota_rejections_total", "counter", "keyspace,table,quota",
+   "As for a keyspace."},
   {"balancing_paused", "gauge", "",
    "1 after `covey balance pause`, otherwise 0."},
   {"keyspace_leaders", "gauge", "keyspace,data_centre",
@@ -209,25 +219,34 @@ void add_data_centres(const wire::StatusReply& status, exposition& out) {
   }
 }
 
-void add_keyspaces(const wire::StatusReply& status, exposition& out) {
-  for (const auto& x : status.keyspaces()) {
-    auto add = [&](const char* metric, uint64_t value, const char* quota = "") {
-      out.add(derived_metric(metric),
-              label("keyspace", x.name())
-                + (*quota != 0 ? ',' + label("quota", quota) : ""),
-              std::to_string(value));
-    };
-    // After a restart, a size of 0 would look like lost data.
-    if (x.usage().complete() || x.usage().bytes() != 0) {
-      add("keyspace_keys", x.usage().keys());
-      add("keyspace_bytes", x.usage().bytes());
-    }
-    add("keyspace_requests_per_second", x.usage().requests_per_second());
-    add("keyspace_quota_bytes", uint64_t{x.quota().max_mb()} << 20);
-    add("keyspace_quota_requests_per_second", x.quota().max_rate());
-    add("keyspace_quota_rejections_total", x.usage().size_rejections(), "size");
-    add("keyspace_quota_rejections_total", x.usage().rate_rejections(), "rate");
+/// `x` is the status of a keyspace or a table.
+template <class Status>
+void add_usage(const std::string& prefix, const std::string& labels,
+               const Status& x, exposition& out) {
+  auto add = [&](const char* metric, uint64_t value, const char* quota = "") {
+    out.add(derived_metric(prefix + metric),
+            labels + (*quota != 0 ? ',' + label("quota", quota) : ""),
+            std::to_string(value));
+  };
+  // After a restart, a size of 0 would look like lost data.
+  if (x.usage().complete() || x.usage().bytes() != 0) {
+    add("keys", x.usage().keys());
+    add("bytes", x.usage().bytes());
   }
+  add("requests_per_second", x.usage().requests_per_second());
+  add("quota_bytes", uint64_t{x.quota().max_mb()} << 20);
+  add("quota_requests_per_second", x.quota().max_rate());
+  add("quota_rejections_total", x.usage().size_rejections(), "size");
+  add("quota_rejections_total", x.usage().rate_rejections(), "rate");
+}
+
+void add_keyspaces(const wire::StatusReply& status, exposition& out) {
+  for (const auto& x : status.keyspaces())
+    add_usage("keyspace_", label("keyspace", x.name()), x, out);
+  for (const auto& x : status.tables())
+    add_usage("table_",
+              label("keyspace", x.keyspace()) + ',' + label("table", x.name()),
+              x, out);
 }
 
 /// Of the partitions of one keyspace that a node leads.

@@ -98,6 +98,27 @@ json history_json(const history& minutes) {
   return result;
 }
 
+json usage_json(const wire::KeyspaceStatus::Usage& x) {
+  return {{"keys", x.keys()},
+          {"bytes", x.bytes()},
+          {"requests_per_second", x.requests_per_second()},
+          {"complete", x.complete()},
+          {"over_quota", x.over_quota()},
+          {"throttled", x.throttled()}};
+}
+
+json tables_json(const wire::StatusReply& status, const std::string& keyspace) {
+  auto result = json::array();
+  for (const auto& x : status.tables())
+    if (x.keyspace() == keyspace)
+      result.push_back({{"name", x.name()},
+                        {"usage", usage_json(x.usage())},
+                        {"quota",
+                         {{"max_mb", x.quota().max_mb()},
+                          {"max_rate", x.quota().max_rate()}}}});
+  return result;
+}
+
 } // namespace
 
 json member_json(const wire::MemberStatus& m) {
@@ -132,18 +153,12 @@ json change_json(const wire::MemberChange& x) {
 json keyspaces_json(const wire::StatusReply& status) {
   auto result = json::array();
   for (const auto& x : status.keyspaces()) {
-    const auto& usage = x.usage();
     result.push_back({{"name", x.name()},
                       {"policy", x.policy()},
                       {"replication", x.replication()},
                       {"read_only", x.read_only()},
-                      {"usage",
-                       {{"keys", usage.keys()},
-                        {"bytes", usage.bytes()},
-                        {"requests_per_second", usage.requests_per_second()},
-                        {"complete", usage.complete()},
-                        {"over_quota", usage.over_quota()},
-                        {"throttled", usage.throttled()}}},
+                      {"usage", usage_json(x.usage())},
+                      {"tables", tables_json(status, x.name())},
                       {"quota", options_json<json>(x, true)}});
     result.back().update(options_json<json>(x));
   }

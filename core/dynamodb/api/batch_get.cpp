@@ -117,7 +117,8 @@ private:
       [self = shared_from_this()](const api_error& error) {
         self->progress_.fail(error);
         // Each further round could take as long as a timeout.
-        self->is_stopped_ = self->progress_.has_processed_any();
+        if (error.cause != errc::throttled)
+          self->is_stopped_ = self->progress_.has_processed_any();
         self->finish_read();
       });
   }

@@ -76,19 +76,21 @@ sdk_attempt attempt_of(const api_request& x, const caller& who) {
 } // namespace
 
 struct service::state {
-  explicit state(store& with) : data(with) {}
+  state(store& with, table_quotas* limits) : data(with), quotas(limits) {}
 
   store& data;
+  table_quotas* quotas;
   catalog tables{data};
   courier deliveries{data, tables};
   job_runner jobs{data, tables, deliveries};
-  stream_trimmer streams{data, tables, stream_limits_of};
+  stream_trimmer streams{data, tables, stream_limits_of, quotas};
   poller polls{data, tables, deliveries, jobs, streams};
   eventual_reads eventual{data};
   json_document document;
 };
 
-service::service(store& data) : state_(std::make_unique<state>(data)) {}
+service::service(store& data, table_quotas* quotas)
+  : state_(std::make_unique<state>(data, quotas)) {}
 
 service::~service() = default;
 
@@ -100,7 +102,7 @@ void service::handle(const api_request& request,
   auto attempt = operation->writes ? attempt_of(request, *who) : sdk_attempt{};
   auto x = std::make_shared<api_exchange>(
     service_parts{state_->data, state_->tables, state_->deliveries,
-                  state_->jobs, state_->eventual},
+                  state_->jobs, state_->eventual, state_->quotas},
     std::move(who), attempt,
     [operation, done = std::move(done)](api_response response) {
       response.operation = operation->name;

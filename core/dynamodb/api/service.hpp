@@ -28,10 +28,13 @@ struct background_lag {
   uint64_t tables_with_jobs = 0;
 };
 
+class table_quotas;
+
 class service {
 public:
   /// `data` outlives the service, and calls nothing back after its end.
-  explicit service(store& data);
+  /// `quotas` also outlives it, or is null if tables have none.
+  explicit service(store& data, table_quotas* quotas = nullptr);
   ~service();
   service(const service&) = delete;
   service& operator=(const service&) = delete;

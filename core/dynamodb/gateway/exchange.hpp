@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/gateway/api_request.hpp"
+#include "covey/core/dynamodb/gateway/request_quotas.hpp"
 #include "covey/core/dynamodb/gateway/table_record.hpp"
 #include "covey/core/dynamodb/values/json_value.hpp"
 #include "covey/core/dynamodb/values/json_writer.hpp"
@@ -22,6 +23,8 @@ struct service_parts {
   courier& deliveries;
   job_runner& jobs;
   eventual_reads& eventual;
+  /// May be null.
+  table_quotas* quotas;
 };
 
 /// How an SDK marks a request. Both are zero if it does not.
@@ -48,6 +51,9 @@ public:
   }
   const service_parts& parts() const {
     return parts_;
+  }
+  request_quotas& quotas() {
+    return quotas_;
   }
   /// The same for all attempts of the SDK's call. `position` tells the writes
   /// of one batch apart.
@@ -97,6 +103,7 @@ private:
   void finish(api_response&& x);
 
   service_parts parts_;
+  request_quotas quotas_{parts_.quotas};
   std::shared_ptr<const caller> who_;
   sdk_attempt sdk_;
   /// Drawn when it is first needed.

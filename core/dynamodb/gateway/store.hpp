@@ -72,6 +72,8 @@ public:
   /// The keyspace's size quota; 0 if it has none.
   virtual uint64_t quota_bytes() const = 0;
   virtual keyspace_regions regions() const = 0;
+  /// Whether the operator has declared the volumes encrypted.
+  virtual bool has_encrypted_disks() const = 0;
 };
 
 } // namespace covey::core::dynamodb

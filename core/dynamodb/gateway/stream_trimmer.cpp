@@ -91,6 +91,12 @@ void stream_trimmer::load_table(uint32_t table, const turn_end& end_turn) {
     auto& pass = passes_.at(table);
     if (record) {
       pass.limits = limits_of_(*record);
+      auto quota
+        = quotas_ != nullptr ? quotas_->reached_quota_bytes(*record) : 0;
+      pass.is_full = quota != 0;
+      if (const auto& open = record->schema.stream; open && pass.is_full)
+        pass.limits.max_bytes
+          = std::min(pass.limits.max_bytes, quota / 2 / open->shards);
       for (const auto& stream : record->streams)
         for (uint32_t i = 0; i < stream.schema.shards; ++i)
           pass.shards.emplace_back(counter_key({table, stream.schema.part, i}),
@@ -124,7 +130,7 @@ void stream_trimmer::measure_shard(uint32_t table, const turn_end& end_turn) {
 
 uint64_t stream_trimmer::shard_limit(const table_pass& pass,
                                      bool is_closed) const {
-  if (lacks_room_ && is_closed)
+  if ((lacks_room_ || pass.is_full) && is_closed)
     return 0;
   auto quota = data_.quota_bytes();
   if (!lacks_room_ || quota == 0 || shards_ == 0)

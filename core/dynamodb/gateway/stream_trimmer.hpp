@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/gateway/catalog.hpp"
+#include "covey/core/dynamodb/gateway/table_quotas.hpp"
 #include "covey/core/dynamodb/gateway/work_queue.hpp"
 
 namespace covey::core::dynamodb {
@@ -14,8 +15,10 @@ public:
   /// It may throw an `api_error`.
   using limits_reader = stream_limits (*)(const table_record&);
 
-  stream_trimmer(store& data, catalog& tables, limits_reader limits_of)
-    : data_(data), tables_(tables), limits_of_(limits_of) {}
+  /// `quotas` may be null.
+  stream_trimmer(store& data, catalog& tables, limits_reader limits_of,
+                 table_quotas* quotas)
+    : data_(data), tables_(tables), limits_of_(limits_of), quotas_(quotas) {}
 
   /// Trims all streams now, and again after each pause.
   void run();
@@ -50,6 +53,8 @@ private:
     uint64_t min_offset = 0;
     /// The next `run` or `trim` starts the pass again.
     bool has_failed = false;
+    /// The table is at its own quota, which acts like `set_lacks_room`.
+    bool is_full = false;
   };
 
   using step = void (stream_trimmer::*)(uint32_t table, const turn_end&);
@@ -69,6 +74,7 @@ private:
   store& data_;
   catalog& tables_;
   limits_reader limits_of_;
+  table_quotas* quotas_;
   bool lacks_room_ = false;
   /// Of all streams, at the last listing.
   uint64_t shards_ = 0;

@@ -160,11 +160,26 @@ void send_write(api_exchange& x, const std::shared_ptr<write_in_flight>& write,
              write->on_error);
 }
 
+/// The leader does not know the name of the table that is full.
+error_handler with_size_rejection(api_exchange& x, const table_ptr& table,
+                                  error_handler next) {
+  return [&x, table, next = std::move(next)](const api_error& error) {
+    if (error.cause == errc::over_quota)
+      handle_failure(x, x.quotas().reject_for_size(*table), next);
+    else if (next)
+      next(error);
+    else
+      x.fail(error);
+  };
+}
+
 } // namespace
 
 void get_item(api_exchange& x, const table_ptr& table, const item& key,
               access_mode mode, std::function<void(std::optional<item>)> done,
               error_handler on_error) {
+  if (!admit_request(x, *table, on_error))
+    return;
   auto stored_key = item_key(table->schema, key);
   auto on_reply = [done = std::move(done)](std::string_view reply) {
     done(read_found_item(reply));
@@ -183,10 +198,15 @@ void write_item(api_exchange& x, const table_ptr& table,
                 const item_write& write, uint64_t position,
                 std::function<void(write_outcome)> done,
                 error_handler on_error) {
+  if (!admit_request(x, *table, on_error))
+    return;
+  auto is_full = x.quotas().lacks_room(*table, write);
+  if (is_full)
+    on_error = with_size_rejection(x, table, std::move(on_error));
   auto stamp = x.request() ? stamp_of(x, table->schema.id) : std::string{};
   auto call = write_call(
     *table, write, stamp.empty() ? write_mode::single : write_mode::stamped,
-    stamp);
+    is_full, stamp);
   send_write(
     x,
     std::make_shared<write_in_flight>(write_in_flight{
@@ -197,6 +217,8 @@ void write_item(api_exchange& x, const table_ptr& table,
 void read_range(api_exchange& x, const table_ptr& table, const range_read& read,
                 std::function<void(item)> on_item,
                 std::function<void(range_page)> done) {
+  if (!admit_request(x, *table))
+    return;
   read_next_slice(x, std::make_shared<page_read>(
                        page_read{table, read, keys_of_read(table->schema, read),
                                  schema_for_replica(x, table->schema, read),

@@ -12,12 +12,22 @@ void handle_failure(api_exchange& x, const request_failure& failure,
     x.fail(error_of(failure));
 }
 
+bool admit_request(api_exchange& x, const table_record& table,
+                   const error_handler& on_error) {
+  auto failure = x.quotas().charge(table);
+  if (!failure)
+    return true;
+  // An error that reached `with_tables` would make it read the catalog.
+  x.guard(handle_failure)(x, *failure, on_error);
+  return false;
+}
+
 store_call write_call(const table_record& table, const item_write& write,
-                      write_mode mode, std::string_view stamp) {
+                      write_mode mode, bool is_full, std::string_view stamp) {
   auto result = begin_call(call_kind::write,
                            item_key(table.schema, write.attributes), &table);
   auto out = arguments_of(result);
-  out.u8(static_cast<uint8_t>(mode));
+  out.u8(static_cast<uint8_t>(mode) | (is_full ? table_is_full : 0));
   if (mode == write_mode::stamped)
     out.bytes(stamp);
   write_request(out, write);

@@ -13,6 +13,11 @@ namespace covey::core::dynamodb {
 void handle_failure(api_exchange& x, const request_failure& failure,
                     const error_handler& on_error);
 
+/// False if the table's rate quota refuses the request, which has then been
+/// handled as by `handle_failure`.
+bool admit_request(api_exchange& x, const table_record& table,
+                   const error_handler& on_error = {});
+
 /// `done` takes the reply as a `std::string&`.
 template <class Done>
 auto with_table_reply(api_exchange& x, Done done, error_handler on_error) {
@@ -46,7 +51,8 @@ void read_eventually(api_exchange& x, const table_record& table,
 
 /// `stamp` is only for `write_mode::stamped`.
 store_call write_call(const table_record& table, const item_write& write,
-                      write_mode mode, std::string_view stamp = {});
+                      write_mode mode, bool is_full,
+                      std::string_view stamp = {});
 std::optional<item> read_found_item(std::string_view reply);
 
 /// Starts the deliveries of a written item. `done` is called at once, or with

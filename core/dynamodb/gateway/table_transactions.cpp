@@ -78,8 +78,12 @@ private:
   void send(write_mode mode) {
     std::vector<store_call> calls;
     std::vector<table_ptr> tables;
+    table_ptr full;
     for (const auto& [table, write] : writes_) {
-      calls.push_back(write_call(*table, write, mode));
+      auto is_full = exchange_.quotas().lacks_room(*table, write);
+      if (is_full)
+        full = table;
+      calls.push_back(write_call(*table, write, mode, is_full));
       tables.push_back(table);
     }
     if (!token_key_.empty())
@@ -87,10 +91,12 @@ private:
     exchange_.parts().tables.run(
       std::move(calls), std::move(tables), mode == write_mode::transaction, {},
       exchange_.guard(
-        [self = shared_from_this(), mode](const store_result& result) {
+        [self = shared_from_this(), mode, full](const store_result& result) {
           const auto* failure = std::get_if<request_failure>(&result);
           if (failure == nullptr)
             self->on_replies(mode, std::get<0>(result));
+          else if (full && failure->code == errc::over_quota)
+            self->on_failure(self->exchange_.quotas().reject_for_size(*full));
           else
             self->on_failure(*failure);
         }));
@@ -230,6 +236,8 @@ void transact_get(api_exchange& x, const std::vector<table_key>& keys,
   std::vector<store_call> calls;
   std::vector<table_ptr> tables;
   for (const auto& [table, key] : keys) {
+    if (!admit_request(x, *table))
+      return;
     calls.push_back(
       begin_call(call_kind::get, item_key(table->schema, key), table.get()));
     tables.push_back(table);
@@ -252,6 +260,9 @@ void transact_get(api_exchange& x, const std::vector<table_key>& keys,
 void transact_write(api_exchange& x, const std::vector<table_write>& writes,
                     std::string_view token,
                     std::function<void(transaction_outcome)> done) {
+  for (const auto& write : writes)
+    if (!admit_request(x, *write.table))
+      return;
   std::make_shared<write_transaction>(x, writes, token, std::move(done))
     ->commit();
 }

@@ -90,6 +90,10 @@ enum class write_mode : uint8_t {
   stamped = 3,
 };
 
+/// Added to a `write_mode` while the table is at its size quota. Tables have no
+/// quotas until all members know it.
+inline constexpr uint8_t table_is_full = 0x80;
+
 /// Begins a reply in the form that release 0.5 has added, which a leader sends
 /// only on request. No reply in the earlier form begins with it.
 inline constexpr uint8_t extended_reply = 0xff;

@@ -244,7 +244,8 @@ void get_stored_item(leader_call& call) {
 }
 
 void write_stored_item(leader_call& call) {
-  auto mode = static_cast<write_mode>(call.in.u8());
+  auto flags = call.in.u8();
+  auto mode = static_cast<write_mode>(flags & ~table_is_full);
   if (mode == write_mode::stamped) {
     call.out().u8(extended_reply);
     call.out().bytes(call.in.bytes());
@@ -259,6 +260,10 @@ void write_stored_item(leader_call& call) {
   count_in_transaction(call, outcome.bytes);
   auto is_applied
     = outcome.what == write_outcome::kind::done && mode != write_mode::dry_run;
+  if ((flags & table_is_full) != 0 && is_applied && change.next.exists()
+      && change.old.stored().attributes != change.next.stored().attributes)
+    return call.db.fail(operation_status::over_quota,
+                        std::string{over_quota_text});
   // The reply is stored for retries, which only a removal makes room for.
   if ((outcome.old || outcome.next) && mode == write_mode::single
       && (!is_applied || change.next.exists()))

@@ -212,19 +212,35 @@ function quota_use(used, limit, format) {
   return span("", `${Math.round(100 * share)}% of ${format(limit)}`, meter(share, share >= 1 ? "critical" : share >= 0.8 ? "warning" : "notice"));
 }
 
-function show_keyspaces(cluster) {
+// Of keyspaces and tables.
+const name_with_state = x => span("", short_name(x.name), " ", x.usage.over_quota ? span("badge critical", "over quota") : "",
+  x.usage.throttled ? span("badge warning", "throttled") : "", x.read_only ? span("badge unknown", "read-only") : "");
+const largest_first = (x, y) => y.usage.bytes - x.usage.bytes || by_name(x.name, y.name);
+
+function usage_columns(keys_heading) {
   const counted = (x, text) => x.usage.complete ? text : titled("Some data is not counted yet", span("", "≥ " + text));
-  fill("keyspaces", [
-    ["Keyspace", x => span("", short_name(x.name), " ", x.usage.over_quota ? span("badge critical", "over quota") : "",
-      x.usage.throttled ? span("badge warning", "throttled") : "", x.read_only ? span("badge unknown", "read-only") : "")],
-    ["Policy", x => x.policy],
-    ["Replicas", x => x.replication],
-    ["Keys", x => counted(x, count(x.usage.keys)), "number"],
+  return [
+    [keys_heading, x => counted(x, count(x.usage.keys)), "number"],
     ["Size", x => counted(x, bytes(x.usage.bytes)), "number"],
     ["Size quota", x => quota_use(x.usage.bytes, x.quota.max_mb * 2 ** 20, bytes)],
     ["Requests/s", x => count(x.usage.requests_per_second), "number"],
-    ["Rate quota", x => quota_use(x.usage.requests_per_second, x.quota.max_rate, n => count(n) + "/s")],
-  ], [...cluster.keyspaces].sort((x, y) => y.usage.bytes - x.usage.bytes || by_name(x.name, y.name)), "No keyspaces.");
+    ["Rate quota", x => quota_use(x.usage.requests_per_second, x.quota.max_rate, n => count(n) + "/s")]];
+}
+
+function show_keyspaces(cluster) {
+  fill("keyspaces", [["Keyspace", name_with_state], ["Policy", x => x.policy], ["Replicas", x => x.replication], ...usage_columns("Keys")],
+    [...cluster.keyspaces].sort(largest_first), "No keyspaces.");
+}
+
+function show_tables(cluster) {
+  const max_rows = 20;
+  const is_limited = x => x.usage.over_quota || x.usage.throttled;
+  const all = cluster.keyspaces.flatMap(({name, tables = []}) => tables.map(x => ({...x, keyspace: name})));
+  const shown = all.filter(x => passes("table-filter", [x.name, x.keyspace]))
+    .sort((x, y) => is_limited(y) - is_limited(x) || largest_first(x, y)).slice(0, max_rows);
+  fill("tables", [["Table", name_with_state], ["Keyspace", x => short_name(x.keyspace)], ...usage_columns("Items")], shown, "No table matches.");
+  at("table-count").textContent = `${shown.length} of ${plural(all.length, "table")}. Sizes include indexes and streams.`;
+  at("table-count").parentElement.hidden = !all.length;
 }
 
 function show_overview({overview: cluster}) {
@@ -232,6 +248,7 @@ function show_overview({overview: cluster}) {
   show_findings(cluster);
   show_changes(cluster);
   show_keyspaces(cluster);
+  show_tables(cluster);
   const chip = m => {
     const {text, style} = member_state(m);
     return titled(m.address, span("dot " + style, text === "up" ? m.name : `${m.name}: ${text}`));

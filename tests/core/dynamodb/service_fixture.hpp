@@ -76,6 +76,9 @@ public:
   dynamodb::keyspace_regions regions() const override {
     return {cluster ? *cluster : keys.now, "default"};
   }
+  bool has_encrypted_disks() const override {
+    return is_encrypted;
+  }
 
   /// Runs one operation or one step of a transaction, in any order if
   /// `is_shuffled`. False if there is none.
@@ -120,6 +123,7 @@ public:
 
   keyspace_fixture keys{true};
   bool has_memory = true;
+  bool is_encrypted = true;
   bool is_shuffled = false;
   /// Null: there are no faults. It sees only the calls that reach a leader.
   std::function<fault(const calls&)> inject;

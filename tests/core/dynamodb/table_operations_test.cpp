@@ -200,6 +200,14 @@ CAF_TEST(the billing mode applies to every global index) {
             == 0);
 }
 
+CAF_TEST(encryption is reported only while the disks are declared encrypted) {
+  store.is_encrypted = false;
+  create("orders", R"({"SSESpecification": {"Enabled": true}})");
+  CAF_CHECK(!describe("orders").contains("SSEDescription"));
+  store.is_encrypted = true;
+  CAF_CHECK(describe("orders")["SSEDescription"]["Status"] == "ENABLED");
+}
+
 CAF_TEST(settings without an effect are returned as they were given) {
   create("orders", R"({"TableClass": "STANDARD_INFREQUENT_ACCESS",
     "OnDemandThroughput": {"MaxReadRequestUnits": 10},

@@ -311,10 +311,71 @@ CAF_TEST(a report survives its encoding and may lack the garbage) {
     usage_list{{7, {1, 2, 3, false, true, {{6, 7, 8}}, 9, 11}, 4, true, 5}});
   CAF_CHECK_EQUAL(encode_usage(decode_usage(bytes).value_or(usage_list{})),
                   bytes);
-  // Release 0.4.0 does not send the last number.
+  // Release 0.4.0 does not send the garbage and the three lists of tables.
   for (size_t size = 0; size < bytes.size(); ++size)
     CAF_CHECK_EQUAL(decode_usage(bytes.substr(0, size)).has_value(),
-                    size == bytes.size() - 1);
+                    size == bytes.size() - 4 || size == bytes.size() - 3);
+}
+
+CAF_TEST(a split leaves its source the lowest keys of its tables) {
+  partition x;
+  x.scan(1000);
+  std::vector<std::string> rows;
+  for (auto table : {'\x81', '\x82', '\x83'})
+    for (auto key : {'a', 'b'})
+      rows.push_back(
+        row_key::head(0, 0, std::string{"{\x80\x80\x80\x80"} + table + key));
+  for (const auto& row : rows)
+    x.write(row, std::string(100 - row.size(), 'v'));
+  x.set_keys(3);
+  auto tables = x.size().tables.value();
+  CAF_REQUIRE_EQUAL(tables.size(), 3U);
+  CAF_CHECK(tables[0].bytes == 200 && tables[1].bytes == 100
+            && tables[2].bytes == 0);
+  for (const auto& row : rows)
+    x.write(row, std::nullopt);
+  CAF_CHECK(x.size().tables.value().empty());
+}
+
+CAF_TEST(tables have totals although older members do not report them) {
+  auto x = make_epoch(4);
+  auto& ks = x.keyspaces.front();
+  ks.policy = conflict_policy::linearizable;
+  ks.partitions = 1;
+  ks.layout.is_ordered = true;
+  ks.table_max_rate = "Orders=100,*=5";
+  keyspace_usage old{keyspace_id("a")};
+  old.data.partitions = {{0, 1, 10}};
+  auto row = old;
+  // The second table has been deleted.
+  row.data.partitions = {{0, 9, 90, {{{1, 2, 30, "Orders"}, {2, 3, 40}}}}};
+  row.table_rates[1] = {7, true};
+  usage_collector collector;
+  for (uint64_t now_ms : {0, 2000})
+    for (member_index m = 0; m < 4; ++m)
+      collector.add(
+        m, m < 2 ? usage_list{old} : decode_usage(encode_usage({row})).value(),
+        now_ms);
+  auto total
+    = decode_usage(encode_usage(collector.totals(x, 2000).value()))->front();
+  CAF_REQUIRE_EQUAL(total.data.tables.size(), 1U);
+  auto table = total.data.tables.front();
+  CAF_CHECK(table.name == "Orders" && table.items == 2 && table.bytes == 30);
+  auto rate = total.table_rates[1];
+  CAF_CHECK(rate.rate == 14 && rate.is_throttled
+            && rate.member_millirate == 50'000);
+  held_total held;
+  held.update(total.data, 0);
+  CAF_CHECK_EQUAL(held.update({9, 900}, 1000).tables.size(), 1U);
+}
+
+CAF_TEST(a listed table does not get the default quota) {
+  keyspace ks;
+  ks.table_max_mb = "Orders=0,*=50";
+  ks.table_max_rate = "Orders=7";
+  table_quota_list quotas{ks};
+  CAF_CHECK(quotas.of("Orders") == (keyspace_quota{0, 7}));
+  CAF_CHECK(quotas.of("Other") == (keyspace_quota{50, 0}));
 }
 
 CAF_TEST(busy members divide what the others leave of the rate) {

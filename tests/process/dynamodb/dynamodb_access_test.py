@@ -151,6 +151,21 @@ class DynamodbAccessTest(ProcessTest):
             self.assertNotIn(secret, text)
             self.assertNotIn(self.admin_key[1], text)
 
+    def test_the_status_names_only_the_tables_of_the_user(self):
+        password = self.cluster.home / "viewer-password"
+        password.write_text("a long password of the viewer")
+        self.done(self.user("add", "viewer", "--grant", "dynamodb/Pri*=read", "--password-stdin",
+                            stdin=password.read_bytes()))
+        self.done(self.cluster.covey("keyspace", "alter", "dynamodb", "--table-max-mb", "Orders=9"))
+
+        def listing(*login):
+            return self.done(self.cluster.covey(*login, "keyspace", "list"))
+
+        wait_until(lambda: b"dynamodb/Salaries" in listing(), START_SECONDS, "tables are listed")
+        text = listing("--user", "viewer", "--password-file", password)
+        self.assertIn(b"dynamodb/Prices", text)
+        self.assertNotIn(b"Orders", text)
+
     def test_clocks_may_differ_by_15_minutes(self):
         client = self.connect(self.admin_key)
         for minutes in -13, 13:

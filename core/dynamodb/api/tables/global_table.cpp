@@ -32,8 +32,6 @@ void write_override(json_writer& out, const throughput_override& x) {
 
 void write_overrides(json_writer& out, const table_replica& x,
                      const table_schema& schema) {
-  if (!x.kms_key.empty())
-    out.name("KMSMasterKeyId").string(x.kms_key);
   if (!x.table_class.empty()) {
     out.name("ReplicaTableClassSummary").begin_object();
     out.name("TableClass").string(x.table_class).end_object();
@@ -141,6 +139,8 @@ void write_replicas(json_writer& out, const table_record& table,
       continue;
     out.begin_object().name("RegionName").string(name);
     write_replica_status(out, name, regions);
+    if (!replica.kms_key.empty() && data.has_encrypted_disks())
+      out.name("KMSMasterKeyId").string(replica.kms_key);
     write_overrides(out, replica, table.schema);
     out.end_object();
   }

@@ -148,7 +148,7 @@ void write_settings(json_writer& out, const table_settings& x,
     out.name("LastUpdateToPayPerRequestDateTime").timestamp(x.on_demand_ms);
     out.end_object();
   }
-  if (!x.kms_key.empty()) {
+  if (!x.kms_key.empty() && context.data.has_encrypted_disks()) {
     out.name("SSEDescription").begin_object();
     out.name("Status").string("ENABLED").name("SSEType").string("KMS");
     out.name("KMSMasterKeyArn").string(kms_key_arn(x.kms_key, context.region));

@@ -1,0 +1,119 @@
+#include "covey/core/usage/table_tally.hpp"
+
+#include "covey/core/linearizable/rows/row_format.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Four times the limit of tables, because deleted ones keep their streams.
+constexpr size_t max_tallied_tables = 10'000;
+constexpr size_t table_id_digits = 5;
+constexpr std::string_view table_name_prefix = "{\xff}n";
+constexpr std::string_view table_record_prefix = "{\xff}i";
+
+/// The ID that follows `prefix` in `key`.
+std::optional<uint32_t> table_id_after(std::string_view prefix,
+                                       std::string_view key) {
+  if (key.size() < prefix.size() + table_id_digits || key.rfind(prefix, 0) != 0)
+    return std::nullopt;
+  uint64_t result = 0;
+  for (auto x : key.substr(prefix.size(), table_id_digits)) {
+    auto digit = static_cast<uint8_t>(x);
+    if (digit < 0x80)
+      return std::nullopt;
+    result = result << 7 | (digit & 0x7fU);
+  }
+  if (result > UINT32_MAX)
+    return std::nullopt;
+  return static_cast<uint32_t>(result);
+}
+
+bool is_key_of_table_item(std::string_view key) {
+  constexpr std::string_view part_zero = "\x80\x80\x80";
+  constexpr size_t group_bytes = 28;
+  return key.size() > group_bytes && key[group_bytes] == 1
+         && key.substr(1 + table_id_digits, part_zero.size()) == part_zero;
+}
+
+/// Other ports can store any key, and a name is shown to operators.
+bool is_plain_table_name(std::string_view x) {
+  constexpr size_t max_bytes = 255;
+  return x.size() <= max_bytes && std::all_of(x.begin(), x.end(), [](char c) {
+           return c > ' ' && c <= '~';
+         });
+}
+
+} // namespace
+
+table_tally::table_tally(byte_reader& in) {
+  auto number = [&in] {
+    return static_cast<int64_t>(in.varint());
+  };
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto& x = tables_[in.u32()];
+    x = {number(), number(), number(), number(), std::string{in.bytes()}};
+  }
+}
+
+void table_tally::write(byte_writer& out) const {
+  out.varint(tables_.size());
+  for (const auto& [id, x] : tables_) {
+    out.u32(id);
+    for (auto number : {x.heads, x.items, x.bytes, x.name_rows})
+      out.varint(static_cast<uint64_t>(number));
+    out.bytes(x.name);
+  }
+}
+
+void table_tally::add_head(std::string_view key, std::string_view head,
+                           int64_t bytes) {
+  int64_t sign = bytes < 0 ? -1 : 1;
+  if (auto table = table_id_after("{", key))
+    return add(*table, {sign, is_key_of_table_item(key) ? sign : 0, bytes});
+  std::string_view record_key;
+  if (key.rfind(table_name_prefix, 0) != 0 || !decode_head(head, record_key))
+    return;
+  auto name = key.substr(table_name_prefix.size());
+  if (auto table = table_id_after(table_record_prefix, record_key);
+      table && is_plain_table_name(name))
+    add(*table, {0, 0, 0, sign, std::string{name}});
+}
+
+void table_tally::add_expiry(std::string_view key, int64_t bytes) {
+  if (auto table = table_id_after("{", key))
+    add(*table, {0, 0, bytes});
+}
+
+void table_tally::add(uint32_t table, const entry& change) {
+  auto i = tables_.try_emplace(table).first;
+  auto& x = i->second;
+  for (auto field :
+       {&entry::heads, &entry::items, &entry::bytes, &entry::name_rows})
+    x.*field = std::max<int64_t>(x.*field + change.*field, 0);
+  if (change.name_rows > 0)
+    x.name = change.name;
+  else if (x.name_rows == 0)
+    x.name.clear();
+  if ((x.bytes == 0 && x.name_rows == 0) || tables_.size() > max_tallied_tables)
+    tables_.erase(i);
+}
+
+std::vector<table_size> table_tally::sizes(uint64_t keys) const {
+  std::vector<table_size> result;
+  result.reserve(tables_.size());
+  for (const auto& [id, x] : tables_) {
+    auto heads = static_cast<uint64_t>(x.heads);
+    auto own = std::min(heads, keys);
+    keys -= own;
+    result.push_back(
+      {id, std::min(static_cast<uint64_t>(x.items), own),
+       own == 0 ? 0 : share_of(static_cast<uint64_t>(x.bytes), own, heads),
+       x.name});
+  }
+  return result;
+}
+
+} // namespace covey::core
