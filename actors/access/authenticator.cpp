@@ -19,8 +19,8 @@ uint64_t authenticator_state::now_ms() const {
 
 void authenticator_state::log_failure(const login_attempt& x,
                                       core::login_outcome outcome) {
-  node_->audit({audit_entry::kind::failed_login, x.port, x.user, x.address,
-                to_string(outcome)});
+  record_audit(*node_, {audit_entry::kind::failed_login, x.port, x.user,
+                        x.address, to_string(outcome)});
   if (!log_lines_.allows({}, now_ms()))
     return;
   log_lines_.charge({}, now_ms());
@@ -46,8 +46,8 @@ void authenticator_state::check(login_attempt x, result_handler done) {
     if (result.outcome != core::login_outcome::accepted)
       log_failure(attempt, result.outcome);
     else
-      node_->audit({audit_entry::kind::login, attempt.port, attempt.user,
-                    attempt.address, "password"});
+      record_audit(*node_, {audit_entry::kind::login, attempt.port,
+                            attempt.user, attempt.address, "password"});
     next(result);
   };
   if (decision.result)

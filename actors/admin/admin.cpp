@@ -25,8 +25,8 @@ namespace {
 void audit(const node_context& node, const caller& by, std::string line,
            const char* outcome = "done") {
   node.log->info("admin: {}", line);
-  node.audit({audit_entry::kind::admin, "native", by.who.name(), by.address,
-              std::move(line), outcome});
+  record_audit(node, {audit_entry::kind::admin, "native", by.who.name(),
+                      by.address, std::move(line), outcome});
 }
 
 /// Beyond this limit, replies are sent without size estimates.
@@ -166,7 +166,8 @@ caf::result<Reply> admin_state::if_permitted(const Request& in, Serve serve) {
   auto why = refusal(*sender_, in);
   if (why.empty())
     return serve();
-  node_->audit({audit_entry::kind::refusal, "native", sender_->who.name(),
+  record_audit(*node_,
+               {audit_entry::kind::refusal, "native", sender_->who.name(),
                 sender_->address, Request::descriptor()->name() + ": " + why});
   if (refusal_lines_.allows({}, now_ms())) {
     refusal_lines_.charge({}, now_ms());

@@ -196,8 +196,8 @@ errc admission::authorize(const client_op& op, const std::string& keyspace,
     keyspace);
   if (text.empty())
     return errc::none;
-  node_->audit(
-    {audit_entry::kind::refusal, "native", by->who.name(), by->address, text});
+  record_audit(*node_, {audit_entry::kind::refusal, "native", by->who.name(),
+                        by->address, text});
   return errc::permission_denied;
 }
 

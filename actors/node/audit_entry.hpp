@@ -24,4 +24,9 @@ struct audit_entry {
   const char* outcome = nullptr;
 };
 
+struct node_context;
+
+/// Counts a failed login or a refusal, and writes any entry to the audit log.
+void record_audit(const node_context& node, const audit_entry& x);
+
 } // namespace covey

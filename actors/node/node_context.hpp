@@ -136,15 +136,6 @@ public:
     if (hooks.on_disk_whole)
       hooks.on_disk_whole();
   }
-  /// Counts a failed login or a refusal, and writes any entry to the audit log.
-  void audit(const audit_entry& x) const {
-    if (x.what == audit_entry::kind::failed_login)
-      ++worker.counters.failed_logins;
-    if (x.what == audit_entry::kind::refusal)
-      ++worker.counters.denied_requests;
-    if (hooks.on_audit)
-      hooks.on_audit(x);
-  }
   /// Nothing if `id` is of no member.
   std::optional<core::member_index> member_of(const core::uuid& id) const {
     return newest_view()->member_of(id);

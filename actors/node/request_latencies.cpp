@@ -27,7 +27,7 @@ void add_to(std::atomic<uint64_t>& x, uint64_t n) {
                   + to_string(x.code);
   }
   node.log->info("admin: {}", entry.text);
-  node.audit(entry);
+  record_audit(node, entry);
 }
 
 } // namespace

@@ -39,7 +39,7 @@ public:
   virtual const std::shared_ptr<const core::access_policy>& users() const = 0;
   /// The authenticator limits, counts and logs the failures.
   virtual void check_password(login_attempt x, login_handler done) = 0;
-  /// As `node_context::audit`.
+  /// As `record_audit`.
   virtual void audit(const audit_entry& x) = 0;
   /// Monotonic, as of the last `refresh`.
   virtual uint64_t now_us() const = 0;

@@ -25,7 +25,7 @@ public:
   struct services {
     /// Asks the authenticator, which limits, counts and logs failures.
     std::function<void(login_attempt, login_handler)> check_password;
-    /// As `node_context::audit`.
+    /// As `record_audit`.
     std::function<void(const audit_entry&)> audit;
     std::function<void(const std::string&)> info;
     std::function<void(const std::string&)> warn;

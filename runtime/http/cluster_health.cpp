@@ -98,6 +98,13 @@ constexpr member_rule member_rules[] = {
      return !m.row.disk_full() && m.row.disk_free() != 0
             && m.row.disk_free() < min_free_disk_bytes;
    }},
+  {severity::warning, "Linearizable data cannot be converted to sorted runs",
+   "Writes stay slow until the disk has room for that. The node's log has the "
+   "details.",
+   "troubleshoot.md#a-disk-is-full",
+   [](const member_facts& m) {
+     return m["engine.conversion_blocked"] != 0;
+   }},
   {severity::warning, "Disk stalled",
    "Writes go to the other replicas meanwhile. Check the disk's load and "
    "errors.",

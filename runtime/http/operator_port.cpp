@@ -238,15 +238,15 @@ void operator_port::answer_user(const std::string& path,
   auto may = policy->enforced ? core::permissions{*policy, who}
                               : core::permissions::unrestricted();
   if (who.login.user.empty() && !who.name().empty())
-    context->audit(
-      {audit_entry::kind::login, "http", who.name(), address, "certificate"});
+    record_audit(*context, {audit_entry::kind::login, "http", who.name(),
+                            address, "certificate"});
   if (may.has(core::cluster_role::monitor))
     return answer_page(
       path, std::make_shared<const caller>(caller{who, {}, policy, may}),
       reply);
   auto why = core::refusal(who, may, core::cluster_role::monitor);
-  context->audit(
-    {audit_entry::kind::refusal, "http", who.name(), address, why});
+  record_audit(*context,
+               {audit_entry::kind::refusal, "http", who.name(), address, why});
   say(reply, may.is_known() ? 403 : 401, why);
 }
 

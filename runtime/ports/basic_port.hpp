@@ -109,7 +109,7 @@ private:
     broker_->check_password(with_.authenticator, std::move(x), std::move(done));
   }
   void audit(const audit_entry& x) override {
-    with_.node->audit(x);
+    record_audit(*with_.node, x);
   }
   uint64_t now_us() const override {
     return cache_->now_us();

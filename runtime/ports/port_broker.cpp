@@ -166,8 +166,9 @@ network::middleman_config port_broker::connection_settings() {
         if (session == nullptr)
           return;
         if (!peer.name.empty())
-          worker_.node->audit({audit_entry::kind::login, config_.protocol,
-                               peer.name, self_.remote_addr(x), "certificate"});
+          record_audit(*worker_.node,
+                       {audit_entry::kind::login, config_.protocol, peer.name,
+                        self_.remote_addr(x), "certificate"});
         protocol_.identify(*session, peer);
       };
   result.handshake_limit

@@ -141,7 +141,7 @@ void redis_gateway_state::start_access() {
     broker_->check_password(with_.authenticator, std::move(x), done);
   };
   services.audit = [&context](const audit_entry& x) {
-    context.audit(x);
+    record_audit(context, x);
   };
   services.info = [&context](const std::string& line) {
     context.log->info("{}", line);

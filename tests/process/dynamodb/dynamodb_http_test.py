@@ -266,7 +266,9 @@ class SettingsTest(DynamoDBCase):
             wait_until_serving(cluster["n1"])
 
         follow_advice()
-        self.done(cluster.covey("keyspace", "alter", "dynamodb", "--ttl-s", 60))
+        self.done(cluster.covey("keyspace", "remove", "dynamodb", "--yes"))
+        options = "--policy", "linearizable", "--ordered", "--ttl-s", 60
+        self.done(cluster.covey("keyspace", "add", "dynamodb", *options))
         wait_until(
             lambda: b"default TTL" in client.send(request("ListTables", {})).body,
             WAIT_SECONDS,
