@@ -12,6 +12,15 @@ sources = $(shell find $(folders) -name '*.[ch]pp')
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "make %-23s %s\n", $$1, $$2}' Makefile
 
+.PHONY: run
+run: build ## Run three local nodes with all protocols and the console until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) run
+	@$(if $(DETACH),echo "Stop the nodes with: make run-stop")
+
+.PHONY: run-stop
+run-stop: ## Stop the nodes started by make run DETACH=1
+	@scripts/cluster.sh stop run
+
 .PHONY: demo
 demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Starts and stops three nodes on this machine, from configs/three-nodes/, configs/redis/,
-# configs/memcached/ or configs/dynamodb/.
+# configs/memcached/ or configs/dynamodb/. With `run`, they combine the presets of all protocols.
 #
-# usage: scripts/cluster.sh start|stop|foreground [redis|memcached|dynamodb]
+# usage: scripts/cluster.sh start|stop|foreground [run|redis|memcached|dynamodb]
 #
-# Data goes to $COVEY_DATA/n1 to n3 (./data, or ./data/redis and so on), process ids and logs to
-# $COVEY_DATA/run. With $COVEY_CERTS, a folder of scripts/make-certs.sh, they speak
+# Data goes to $COVEY_DATA/n1 to n3 (./data, ./data/all for `run`, or ./data/redis and so on),
+# process ids and logs to $COVEY_DATA/run.
+# With $COVEY_CERTS, a folder of scripts/make-certs.sh, they speak
 # TLS. foreground stops the nodes at Ctrl-C. A node that does not stop
 # within $COVEY_STOP_SECONDS (60 if unset) is killed.
 set -euo pipefail
@@ -13,17 +14,28 @@ cd "$(dirname "$0")/.."
 
 bin=${COVEY_BIN:-build/release}
 nodes=(n1 n2 n3)
-if [[ ${2:-} == @(redis|memcached|dynamodb) ]]; then
-  configs=configs/$2 target=$2 data=${COVEY_DATA:-data/$2}
-else
-  configs=configs/three-nodes target=cluster data=${COVEY_DATA:-data}
-fi
+# By "SECTION.NODE", where SECTION is the section of the port's setting.
+declare -A port
+case ${2:-} in
+  run)
+    configs='' target=run data=${COVEY_DATA:-data/all} protocols=(redis memcached dynamodb)
+    port=(
+      [node.n1]=7101 [redis.n1]=7379 [memcached.n1]=11311 [dynamodb.n1]=8000 [http.n1]=7201
+      [node.n2]=7102 [redis.n2]=7380 [memcached.n2]=11312 [dynamodb.n2]=8001 [http.n2]=7202
+      [node.n3]=7103 [redis.n3]=7381 [memcached.n3]=11313 [dynamodb.n3]=8002 [http.n3]=7203
+    )
+    ;;
+  redis | memcached | dynamodb) configs=configs/$2 target=$2 data=${COVEY_DATA:-data/$2} protocols=("$2") ;;
+  *) configs=configs/three-nodes target=cluster data=${COVEY_DATA:-data} protocols=() ;;
+esac
 run=$data/run
-declare -A port client_port
-for node in "${nodes[@]}"; do
-  # The first port of a file is in [node], and the second in the section of its protocol.
-  { read -r "port[$node]"; read -r "client_port[$node]"; } < <(sed -n 's/^port = //p' "$configs/$node.conf")
-done
+if [ -n "$configs" ]; then
+  for node in "${nodes[@]}"; do
+    while read -r section number; do
+      port[$section.$node]=$number
+    done < <(awk -F '[][ ]' '/^\[/ {section = $2} /^port = / {print section, $3}' "$configs/$node.conf")
+  done
+fi
 start_seconds=60
 certs=${COVEY_CERTS:-}
 unset COVEY_TLS_CERT COVEY_TLS_KEY COVEY_TLS_CA
@@ -71,7 +83,7 @@ poll() {
 # True if node $1 answers and sees every member up.
 answers() {
   local status
-  status=$("$bin/covey" --node "127.0.0.1:${port[$1]}" --timeout-ms 1000 --json status 2>/dev/null) || return 1
+  status=$("$bin/covey" --node "127.0.0.1:${port[node.$1]}" --timeout-ms 1000 --json status 2>/dev/null) || return 1
   [ "$(grep -oE '"up": ?true' <<<"$status" | wc -l)" -eq ${#nodes[@]} ]
 }
 
@@ -86,7 +98,17 @@ serves_redis() {
     printf 'SELECT %s\r\nEXISTS key\r\n' "$database" >&3
     read -r -t 10 selected <&3 && read -r -t 10 reply <&3 || return 1
     [[ $selected == +OK* && $reply == :* ]] || return 1
-  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${client_port[$1]}"
+  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${port[redis.$1]}"
+}
+
+# True if the owners of the cache accept writes through node $1. A read would only miss.
+serves_memcached() {
+  local key reply
+  for key in cluster-sh-probe-{1..20}; do
+    printf 'delete %s\r\n' "$key" >&3
+    read -r -t 10 reply <&3 || return 1
+    [[ $reply != SERVER_ERROR* || $reply == *read-only* ]] || return 1
+  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${port[memcached.$1]}"
 }
 
 # True if node $1 reaches the leader of the partition that lists the tables.
@@ -97,7 +119,7 @@ serves_dynamodb() {
       'X-Amz-Target: DynamoDB_20120810.ListTables' '' >&3
     printf '{}' >&3
     read -r -t 10 status <&3
-  } 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${client_port[$1]}" || return 1
+  } 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${port[dynamodb.$1]}" || return 1
   # With access control on, the unsigned request is refused with 400.
   [[ $status == 'HTTP/1.1 '[24]00* ]]
 }
@@ -128,28 +150,66 @@ start_failed() { # start_failed NODE WHY
   exit 1
 }
 
-start_all() {
-  local node program number security=()
+# Prints the flags of node $1, one per line.
+flags_of() {
+  local node section
+  echo "--node.data-directory=$data/$1"
+  [ -z "$certs" ] ||
+    printf -- '--security.%s\n' "certificate=$certs/$1.crt" "key=$certs/$1.key" "ca-file=$certs/ca.crt"
+  if [ -n "$configs" ]; then
+    echo "--config-file=$configs/$1.conf"
+    return
+  fi
+  echo "--node.name=$1"
+  printf -- '--preset=%s\n' "${protocols[@]}"
+  for node in "${nodes[@]}"; do echo "--join=$node=127.0.0.1:${port[node.$node]}"; done
+  for section in "${protocols[@]}" http; do echo "--$section.port=${port[$section.$1]}"; done
+}
+
+# Prints the addresses of each protocol once all nodes serve it.
+announce_ports() {
+  local node protocol
+  local -A title=([redis]=Redis [memcached]=Memcached [dynamodb]=DynamoDB) scheme=([redis]=redis:// [dynamodb]=http://)
+  say "n1, n2 and n3 are listening on ports ${port[node.n1]} to ${port[node.n3]}; data and logs are in $data"
+  for protocol in "${protocols[@]}"; do
+    for node in "${nodes[@]}"; do
+      poll "$start_seconds" "serves_$protocol" "$node" ||
+        start_failed "$node" "did not serve ${title[$protocol]} requests within $start_seconds seconds"
+    done
+    say "${title[$protocol]} clients can use ${scheme[$protocol]:-}127.0.0.1:${port[$protocol.n1]}," \
+      "or port ${port[$protocol.n2]} or ${port[$protocol.n3]}"
+  done
+  [ "$target" != run ] || say "the console is at http://127.0.0.1:${port[http.n1]}/"
+  [ "127.0.0.1:${port[node.n1]}" = "${COVEY_NODES:-127.0.0.1:7101}" ] ||
+    say "for $bin/covey, run: export COVEY_NODES=127.0.0.1:${port[node.n1]},127.0.0.1:${port[node.n2]},127.0.0.1:${port[node.n3]}"
+}
+
+check_can_start() {
+  local node program key
   for program in coveyd covey; do
     [ -x "$bin/$program" ] || fail "$bin/$program does not exist: run make build"
   done
   for node in "${nodes[@]}"; do
     ! alive "$node" || fail "$node is already running (process $(cat "$run/$node.pid")): run make $target-stop"
-    for number in "${port[$node]}" "${client_port[$node]}"; do
-      ! port_taken "$number" || fail "port $number for $node is in use: stop the program that is using it"
-    done
   done
+  for key in "${!port[@]}"; do
+    ! port_taken "${port[$key]}" ||
+      fail "port ${port[$key]} for ${key#*.} is in use: stop the program that is using it, such as the nodes of another make target"
+  done
+}
+
+start_all() {
+  local node flags
   mkdir -p "$run"
   # The nodes share the default of one node: a worker for every two cores.
   local workers=$(($(nproc) / 2 / ${#nodes[@]}))
   [ "$workers" -ge 1 ] || workers=1
   [ "$workers" -le 64 ] || workers=64
   for node in "${nodes[@]}"; do
-    [ -z "$certs" ] || security=(--security.certificate="$certs/$node.crt"
-      --security.key="$certs/$node.key" --security.ca-file="$certs/ca.crt")
+    mapfile -t flags < <(flags_of "$node")
     # A session of its own keeps Ctrl-C from a node, so that we stop it in order.
-    COVEYD_RUNTIME_WORKERS=${COVEYD_RUNTIME_WORKERS:-$workers} setsid "$bin/coveyd" --config-file="$configs/$node.conf" \
-      --node.data-directory="$data/$node" "${security[@]}" >>"$run/$node.log" 2>&1 </dev/null &
+    COVEYD_RUNTIME_WORKERS=${COVEYD_RUNTIME_WORKERS:-$workers} setsid "$bin/coveyd" "${flags[@]}" \
+      >>"$run/$node.log" 2>&1 </dev/null &
     echo $! >"$run/$node.pid"
     poll 10 launched "$node" $! || true
     # The shell need not announce how it ends: we do.
@@ -162,33 +222,20 @@ start_all() {
       start_failed "$node" "exited"
     fi
   done
-  say "n1, n2 and n3 are listening on ports ${port[n1]} to ${port[n3]}; data and logs are in $data"
-  [ "$target" != memcached ] ||
-    say "Memcached clients can use 127.0.0.1:${client_port[n1]}, or port ${client_port[n2]} or ${client_port[n3]}"
-  if [ "$target" = dynamodb ]; then
-    for node in "${nodes[@]}"; do
-      poll "$start_seconds" serves_dynamodb "$node" ||
-        start_failed "$node" "did not serve DynamoDB requests within $start_seconds seconds"
-    done
-    say "DynamoDB clients can use http://127.0.0.1:${client_port[n1]}, or port ${client_port[n2]} or ${client_port[n3]}"
-  fi
-  [ "$target" = redis ] || return 0
-  for node in "${nodes[@]}"; do
-    poll "$start_seconds" serves_redis "$node" ||
-      start_failed "$node" "did not serve all Redis databases within $start_seconds seconds"
-  done
-  say "Redis clients can use redis://127.0.0.1:${client_port[n1]}, or port ${client_port[n2]} or ${client_port[n3]}"
+  announce_ports
 }
 
 foreground() {
+  # Before the traps, which would stop nodes that were already running.
+  check_can_start
   trap 'echo; say "stopping"; stop_all; exit 0' INT TERM
   trap stop_all EXIT
   start_all
   local node example="$bin/covey put greeting hello"
-  [ "$target" != redis ] || example="redis-cli -p ${client_port[n1]} SET greeting hello"
-  [ "$target" != memcached ] || example="memcstat --servers=127.0.0.1:${client_port[n1]}"
+  [ "$target" != redis ] || example="redis-cli -p ${port[redis.n1]} SET greeting hello"
+  [ "$target" != memcached ] || example="memcstat --servers=127.0.0.1:${port[memcached.n1]}"
   [ "$target" != dynamodb ] ||
-    example="aws dynamodb list-tables --region us-east-1 --no-sign-request --endpoint-url http://127.0.0.1:${client_port[n1]}"
+    example="aws dynamodb list-tables --region us-east-1 --no-sign-request --endpoint-url http://127.0.0.1:${port[dynamodb.n1]}"
   say "try: $example; stop with Ctrl-C"
   declare -A told=()
   while [ ${#told[@]} -lt ${#nodes[@]} ]; do
@@ -204,6 +251,7 @@ foreground() {
 
 case "${1:-}" in
   start)
+    check_can_start
     # Nothing is left behind if the start is interrupted.
     trap 'stop_all; exit 130' INT TERM
     start_all
@@ -213,5 +261,5 @@ case "${1:-}" in
     say "stopped"
     ;;
   foreground) foreground ;;
-  *) fail "usage: scripts/cluster.sh start|stop|foreground [redis|memcached|dynamodb]" ;;
+  *) fail "usage: scripts/cluster.sh start|stop|foreground [run|redis|memcached|dynamodb]" ;;
 esac

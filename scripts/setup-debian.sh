@@ -16,7 +16,7 @@ packages=(
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(libbenchmark-dev clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
              redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount
-             python3-boto3 awscli chromium valgrind)
+             python3-boto3 awscli libmemcached-tools chromium valgrind)
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus prometheus-redis-exporter)
@@ -25,7 +25,8 @@ if [[ ${1:-} == @(artifacts|containers|ci) ]]; then
   packages+=(patchelf busybox curl)
 fi
 if [[ ${1:-} == @(containers|ci) ]]; then
-  packages+=(umoci skopeo mmdebstrap iproute2 procps mount python3-yaml python3-redis redis-tools haproxy)
+  packages+=(umoci skopeo mmdebstrap iproute2 procps mount python3-yaml python3-redis redis-tools haproxy
+             python3-boto3 python3-pymemcache)
 fi
 if [ "${1:-}" = peers ]; then
   packages+=(etcd-server)

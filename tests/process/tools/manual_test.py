@@ -16,11 +16,12 @@ from pathlib import Path
 from tests.harness import skips
 from tests.harness.apps import node_home, require_node_packages
 from tests.harness.cluster import Certificates, ProcessTest
+from tests.harness.loopback import DUMMY_SETTINGS
 from tests.harness.node import PORT_POOL
-from tests.harness.programs import BIN, COVEYD, ROOT, run_program
+from tests.harness.programs import BIN, COVEY, COVEYD, ROOT, UNAVAILABLE, run_program
 
 DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203", "8000", "8001", "8002"
-MAKE_REDIS_PORTS = "7111", "7112", "7113", "7379", "7380", "7381"
+MAKE_PORTS = "7111", "7112", "7113", "7379", "7380", "7381", "11311", "11312", "11313"
 # Far above the usual 20 s of the tutorial, so that a slow machine does not fail the test.
 SESSION_SECONDS = 300
 # It needs packages from npm, so it has a test of its own.
@@ -50,17 +51,24 @@ def output_matches(shown, actual):
     return re.fullmatch(".*".join(parts), " ".join(actual.split())) is not None
 
 
+def is_description(text):
+    marks = r"^\[access\]|^\[users\.|covey apply"
+    return "[node]" not in text and re.search(marks, text, re.M) is not None
+
+
 class Checkout:
-    """A temporary copy of what `make cluster` and `make redis` need, on free ports."""
+    """A temporary copy of what `make run`, `make cluster` and `make redis` need, on free ports."""
 
     def __init__(self):
         self.home = Path(tempfile.mkdtemp(prefix="covey-manual-"))
-        self.ports = {port: str(PORT_POOL.take()) for port in DOCUMENTED_PORTS + MAKE_REDIS_PORTS}
+        self.ports = {port: str(PORT_POOL.take()) for port in DOCUMENTED_PORTS + MAKE_PORTS}
         self.environment = {
             name: value
             for name, value in os.environ.items()
-            if not name.startswith(("COVEY_", "MAKE"))
+            if not name.startswith(("COVEY_", "MAKE", "AWS_")) and "_proxy" not in name.lower()
         } | {"COVEY_NODES": self.with_free_ports("127.0.0.1:7101")}
+        # A busy machine must not cause a cache miss.
+        self.environment |= DUMMY_SETTINGS | {"COVEYD_MEMCACHED_CACHE_TIMEOUT_MS": "10000"}
         examples = "examples/*.py", "examples/*.js"
         for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf", *examples:
             for source in ROOT.glob(pattern):
@@ -104,7 +112,7 @@ class Checkout:
         return "\n".join(lines)
 
     def close(self):
-        self.run(["scripts/cluster.sh stop", "scripts/cluster.sh stop redis"])
+        self.run([f"scripts/cluster.sh stop {x}" for x in ("", "redis", "run")])
         shutil.rmtree(self.home)
 
 
@@ -148,6 +156,12 @@ class CommandsTest(ProcessTest):
 
 
 class ConfigurationsTest(ProcessTest):
+    def check_description(self, file):
+        """covey apply looks for the cluster only if the file is valid."""
+        no_node = f"--node=127.0.0.1:{PORT_POOL.take()}", "--timeout-ms=100"
+        outcome = run_program([COVEY, *no_node, "apply", file, "--dry-run", "--wait-s=0"])
+        self.assertEqual(outcome.code, UNAVAILABLE, outcome.err)
+
     def check_all_load(self, examples):
         self.assertTrue(examples, "no examples were found")
         # This directory stands in for /etc/covey.
@@ -160,6 +174,9 @@ class ConfigurationsTest(ProcessTest):
         for source, text in examples:
             with self.subTest(str(source.relative_to(ROOT)), text=text[:80]):
                 file.write_text(text.replace("/etc/covey", str(etc.home)))
+                if is_description(text):
+                    self.check_description(file)
+                    continue
                 command = [COVEYD, f"--config-file={file}", "--dump-config"]
                 if "[node]" not in text:  # a fragment, which lacks the required settings
                     command += ["--node.name=n1", f"--node.data-directory={etc.path('data')}"]
