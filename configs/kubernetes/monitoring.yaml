@@ -100,8 +100,20 @@ spec:
           / ignoring (outcome) group_left sum by (instance, keyspace, verb) (
             rate(covey_request_duration_seconds_count[5m])) > 0.01
           unless on (instance, keyspace, outcome) label_replace(
-            rate(covey_keyspace_quota_rejections_total[5m]) > 0, "outcome", "refused", "", "")
+            rate(covey_keyspace_quota_rejections_total[5m]) > 0 or rate(covey_table_quota_rejections_total[5m]) > 0,
+            "outcome", "refused", "", "")
         for: 5m
+        labels:
+          severity: page
+      - alert: CoveyPortFails
+        annotations:
+          action: All their requests fail. Run 'covey --node HOST:PORT status', which
+            names each port and the command that fixes it.
+          runbook: docs/how-to/keyspaces.md#serve-a-keyspace-on-a-port
+          summary: '{{ $labels.instance }}: {{ $value }} ports or Redis databases have
+            no suitable keyspace'
+        expr: covey_ports_failing > 0
+        for: 2m
         labels:
           severity: page
       - alert: CoveySlow
@@ -110,10 +122,10 @@ spec:
             it so that the others take over. If all are slow, add nodes or reduce the
             load.
           runbook: docs/how-to/troubleshoot.md#requests-are-slow
-          summary: '{{ $labels.instance }}: p99 latency is above 250 ms'
+          summary: '{{ $labels.instance }}: p99 latency is above 500 ms'
         expr: |-
           histogram_quantile(0.99, sum by (instance, le) (
-            rate(covey_request_duration_seconds_bucket{outcome="ok"}[5m]))) > 0.25
+            rate(covey_request_duration_seconds_bucket{outcome="ok"}[5m]))) > 0.5
         for: 10m
         labels:
           severity: ticket
@@ -125,8 +137,9 @@ spec:
           runbook: docs/how-to/troubleshoot.md#a-disk-is-full
           summary: '{{ $labels.instance }}: the disk has less than 2 GB free or is predicted
             to fill within a day'
-        expr: covey_engine_disk_free_bytes < 2e9 or predict_linear(covey_engine_disk_free_bytes[6h],
-          86400) < 0
+        expr: |-
+          covey_engine_disk_free_bytes < 2e9 or (predict_linear(covey_engine_disk_free_bytes[6h], 86400) < 0
+            and covey_engine_disk_free_bytes < max_over_time(covey_engine_disk_free_bytes[1d]) / 2)
         for: 15m
         labels:
           severity: page
@@ -315,6 +328,51 @@ spec:
         expr: |-
           sum by (cluster, keyspace) (
             rate(covey_keyspace_quota_rejections_total{quota="rate"}[5m])
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 15m
+        labels:
+          severity: ticket
+      - alert: CoveyTableNearQuota
+        annotations:
+          action: Delete data, or raise the quota with 'covey keyspace alter NAME --table-max-mb
+            LIST'. The list replaces all tables' quotas; 'covey describe' prints the current
+            one.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+          summary: Table {{ $labels.table }} uses {{ $value | humanizePercentage }} of
+            its size quota
+        expr: |-
+          max by (cluster, keyspace, table) (
+            covey_table_bytes / (covey_table_quota_bytes > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) > 0.8 < 1
+        for: 15m
+        labels:
+          severity: ticket
+      - alert: CoveyTableOverQuota
+        annotations:
+          action: Reads and deletes still work. Delete data, or raise the quota with 'covey
+            keyspace alter NAME --table-max-mb LIST'. The list replaces all tables' quotas;
+            'covey describe' prints the current one.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+          summary: Table {{ $labels.table }} has reached its size quota and rejects writes
+        expr: |-
+          max by (cluster, keyspace, table) (
+            covey_table_bytes / (covey_table_quota_bytes > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) >= 1
+        for: 2m
+        labels:
+          severity: page
+      - alert: CoveyTableThrottled
+        annotations:
+          action: Run 'covey --node HOST:PORT clients' for each node to find the busiest
+            clients. Slow them down, or raise the quota with 'covey keyspace alter NAME
+            --table-max-rate LIST'. The list replaces all tables' quotas; 'covey describe'
+            prints the current one.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+          summary: The rate quota of table {{ $labels.table }} rejects {{ $value | humanize
+            }} requests per second
+        expr: |-
+          sum by (cluster, keyspace, table) (
+            rate(covey_table_quota_rejections_total{quota="rate"}[5m])
             * on (job, instance) group_left (cluster) covey_node_info) > 0
         for: 15m
         labels:

@@ -61,7 +61,8 @@ groups:
           / ignoring (outcome) group_left sum by (instance, keyspace, verb) (
             rate(covey_request_duration_seconds_count[5m])) > 0.01
           unless on (instance, keyspace, outcome) label_replace(
-            rate(covey_keyspace_quota_rejections_total[5m]) > 0, "outcome", "refused", "", "")
+            rate(covey_keyspace_quota_rejections_total[5m]) > 0 or rate(covey_table_quota_rejections_total[5m]) > 0,
+            "outcome", "refused", "", "")
         for: 5m
         labels: {severity: page}
         annotations:
@@ -71,23 +72,37 @@ groups:
             find its busiest clients. The outcome "refused" means overload: add nodes or reduce the load.
           runbook: docs/how-to/troubleshoot.md#requests-fail-with-overloaded
 
+      - alert: CoveyPortFails
+        expr: covey_ports_failing > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} ports or Redis databases have no suitable keyspace"
+          action: >-
+            All their requests fail. Run 'covey --node HOST:PORT status', which names each port and the command that
+            fixes it.
+          runbook: docs/how-to/keyspaces.md#serve-a-keyspace-on-a-port
+
+      # The threshold must be the bound of a bucket, such as 0.1 or 0.5. Between bounds, the quantile is a guess.
       - alert: CoveySlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le) (
-            rate(covey_request_duration_seconds_bucket{outcome="ok"}[5m]))) > 0.25
+            rate(covey_request_duration_seconds_bucket{outcome="ok"}[5m]))) > 0.5
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: p99 latency is above 250 ms"
+          summary: "{{ $labels.instance }}: p99 latency is above 500 ms"
           action: >-
             Compare CPU and disk load across the nodes. If one node is slow, stop it so that the others take over. If
             all are slow, add nodes or reduce the load.
           runbook: docs/how-to/troubleshoot.md#requests-are-slow
 
+      # The trend alone would take a short import for a day of growth, so the free space must also have halved.
       - alert: CoveyDiskFillsUp
         expr: >-
           covey_engine_disk_free_bytes < 2e9
-          or predict_linear(covey_engine_disk_free_bytes[6h], 86400) < 0
+          or (predict_linear(covey_engine_disk_free_bytes[6h], 86400) < 0
+            and covey_engine_disk_free_bytes < max_over_time(covey_engine_disk_free_bytes[1d]) / 2)
         for: 15m
         labels: {severity: page}
         annotations:
@@ -281,6 +296,49 @@ groups:
           action: >-
             Run 'covey --node HOST:PORT clients' for each node to find the busiest clients. Slow them down, or raise
             the quota with 'covey keyspace alter NAME --max-rate N'.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+
+      - alert: CoveyTableNearQuota
+        expr: >-
+          max by (cluster, keyspace, table) (
+            covey_table_bytes / (covey_table_quota_bytes > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) > 0.8 < 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Table {{ $labels.table }} uses {{ $value | humanizePercentage }} of its size quota"
+          action: >-
+            Delete data, or raise the quota with 'covey keyspace alter NAME --table-max-mb LIST'.
+            The list replaces all tables' quotas; 'covey describe' prints the current one.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+
+      - alert: CoveyTableOverQuota
+        expr: >-
+          max by (cluster, keyspace, table) (
+            covey_table_bytes / (covey_table_quota_bytes > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) >= 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Table {{ $labels.table }} has reached its size quota and rejects writes"
+          action: >-
+            Reads and deletes still work. Delete data, or raise the quota with 'covey keyspace alter NAME --table-max-mb LIST'.
+            The list replaces all tables' quotas; 'covey describe' prints the current one.
+          runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
+
+      - alert: CoveyTableThrottled
+        expr: >-
+          sum by (cluster, keyspace, table) (
+            rate(covey_table_quota_rejections_total{quota="rate"}[5m])
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The rate quota of table {{ $labels.table }} rejects {{ $value | humanize }} requests per second"
+          action: >-
+            Run 'covey --node HOST:PORT clients' for each node to find the busiest clients. Slow them down, or raise
+            the quota with 'covey keyspace alter NAME --table-max-rate LIST'.
+            The list replaces all tables' quotas; 'covey describe' prints the current one.
           runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
 
       # Allows for daily backups. A cluster that has never been backed up reports 0 and raises no alert.

@@ -1,4 +1,4 @@
-# When the alerts on quotas, backups, locks and leaders fire, for `promtool test rules`.
+# When the alerts fire, for `promtool test rules`.
 # It compares ALERTS, so that the wording of an annotation can change.
 rule_files: [../../../configs/monitoring/alerts.yml]
 evaluation_interval: 1m
@@ -96,3 +96,62 @@ tests:
       - expr: *firing
         eval_time: 15m
         exp_samples: [{labels: '{alertname="CoveyLeadersMisplaced",keyspace="away"}', value: 1}]
+
+  - name: each table has its own quotas, which explain refusals
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="a"}', values: 1x20}
+      - {series: 'covey_table_bytes{instance="n1",keyspace="d",table="Near"}', values: 81x20}
+      - {series: 'covey_table_bytes{instance="n1",keyspace="d",table="Full"}', values: 100x20}
+      - {series: 'covey_table_bytes{instance="n1",keyspace="d",table="Busy"}', values: 500x20}
+      - {series: 'covey_table_quota_bytes{instance="n1",keyspace="d",table="Near"}', values: 100x20}
+      - {series: 'covey_table_quota_bytes{instance="n1",keyspace="d",table="Full"}', values: 100x20}
+      - {series: 'covey_table_quota_bytes{instance="n1",keyspace="d",table="Busy"}', values: 0x20}
+      - {series: 'covey_table_quota_rejections_total{instance="n1",keyspace="d",table="Full",quota="size"}', values: 0+60x20}
+      - {series: 'covey_table_quota_rejections_total{instance="n1",keyspace="d",table="Busy",quota="rate"}', values: 0+60x20}
+      - {series: 'covey_request_duration_seconds_count{instance="n1",keyspace="d",outcome="refused"}', values: 0+120x20}
+    promql_expr_test:
+      - expr: count by (alertname, table) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CoveyTableNearQuota",table="Near"}', value: 1}
+          - {labels: '{alertname="CoveyTableOverQuota",table="Full"}', value: 1}
+          - {labels: '{alertname="CoveyTableThrottled",table="Busy"}', value: 1}
+
+  - name: a port may lack its keyspace while a script creates it again, but not for long
+    interval: 1m
+    input_series:
+      - {series: 'covey_ports_failing{instance="missing"}', values: 1x3}
+      - {series: 'covey_ports_failing{instance="recreated"}', values: 0 0 1 0}
+    promql_expr_test:
+      - expr: &firing_nodes count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="CoveyPortFails",instance="missing"}', value: 1}]
+
+  - name: an import into a large disk is no alert, but steady growth and a nearly full disk are
+    interval: 5m
+    input_series:
+      - {series: 'covey_engine_disk_free_bytes{instance="import"}', values: 80e9 75e9 71e9+0x60}
+      - {series: 'covey_engine_disk_free_bytes{instance="growing"}', values: 80e9-1e9x60}
+      - {series: 'covey_engine_disk_free_bytes{instance="full"}', values: 1e9+0x10 9e9+0x50}
+    promql_expr_test:
+      - expr: *firing_nodes
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="CoveyDiskFillsUp",instance="full"}', value: 1}]
+      - expr: *firing_nodes
+        eval_time: 4h
+        exp_samples: [{labels: '{alertname="CoveyDiskFillsUp",instance="growing"}', value: 1}]
+
+  - name: requests that may have taken only 101 ms are not slow
+    interval: 1m
+    input_series:
+      - {series: 'covey_request_duration_seconds_bucket{instance="distant",outcome="ok",le="0.1"}', values: 0x15}
+      - {series: 'covey_request_duration_seconds_bucket{instance="distant",outcome="ok",le="0.5"}', values: 0+100x15}
+      - {series: 'covey_request_duration_seconds_bucket{instance="distant",outcome="ok",le="+Inf"}', values: 0+100x15}
+      - {series: 'covey_request_duration_seconds_bucket{instance="slow",outcome="ok",le="0.5"}', values: 0+98x15}
+      - {series: 'covey_request_duration_seconds_bucket{instance="slow",outcome="ok",le="2.5"}', values: 0+100x15}
+      - {series: 'covey_request_duration_seconds_bucket{instance="slow",outcome="ok",le="+Inf"}', values: 0+100x15}
+    promql_expr_test:
+      - expr: *firing_nodes
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="CoveySlow",instance="slow"}', value: 1}]

@@ -135,8 +135,20 @@ class PrometheusTest(ProcessTest):
             self.done(self.cluster.covey(*put, stdin=bytes(500_000)))
         self.alter("small", "--max-mb", "1", "--max-rate", "1")
 
+    def add_table_with_quotas(self) -> None:
+        self.dynamodb.call(
+            "CreateTable",
+            TableName="Orders",
+            KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+            AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
+            BillingMode="PAY_PER_REQUEST",
+        )
+        self.alter("dynamodb", "--table-max-mb", "Orders=1", "--table-max-rate", "Orders=1")
+
     def empty_panels(self) -> list[str]:
         self.use_ports()
+        put = {"TableName": "Orders", "Item": {"id": {"S": "1"}}}
+        self.dynamodb.send(dynamodb.request("PutItem", put))
         self.cluster.covey("--keyspace", "small", "put", "more", "data")
         return [name for name, x in TARGETS.items() if not self.series(query_of(x))]
 
@@ -160,6 +172,7 @@ class PrometheusTest(ProcessTest):
         self.start_prometheus()
         self.done(self.cluster.covey("backup", self.cluster.home / "backup"))
         self.exceed_quotas()
+        self.add_table_with_quotas()
         self.alter("cache", "--read-only", "on")
         with contextlib.suppress(AssertionError):
             wait_until(lambda: not self.empty_panels(), WAIT_SECONDS, "all panels have data")
