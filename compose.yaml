@@ -1,4 +1,4 @@
-# Three covey nodes with 16 linearizable Redis databases. See docs/how-to/containers.md.
+# Three covey nodes for Redis, Memcached and DynamoDB. See docs/how-to/containers.md.
 #
 #   docker compose up --wait
 #   redis-cli set greeting hello
@@ -16,25 +16,7 @@ x-node: &node
     COVEYD_NODE_LISTEN_ADDRESS: 0.0.0.0
     COVEYD_HTTP_ADDRESS: 0.0.0.0
     COVEYD_SECURITY_INSECURE: "true"
-    # Clients see a standalone server, so they can use any node and are never redirected.
-    COVEYD_REDIS_CLUSTER: "false"
-    COVEYD_REDIS_DATABASES: default,db1,db2,db3,db4,db5,db6,db7,db8,db9,db10,db11,db12,db13,db14,db15
-    COVEYD_KEYSPACES_DEFAULT_POLICY: linearizable
-    COVEYD_KEYSPACES_DB1_POLICY: linearizable
-    COVEYD_KEYSPACES_DB2_POLICY: linearizable
-    COVEYD_KEYSPACES_DB3_POLICY: linearizable
-    COVEYD_KEYSPACES_DB4_POLICY: linearizable
-    COVEYD_KEYSPACES_DB5_POLICY: linearizable
-    COVEYD_KEYSPACES_DB6_POLICY: linearizable
-    COVEYD_KEYSPACES_DB7_POLICY: linearizable
-    COVEYD_KEYSPACES_DB8_POLICY: linearizable
-    COVEYD_KEYSPACES_DB9_POLICY: linearizable
-    COVEYD_KEYSPACES_DB10_POLICY: linearizable
-    COVEYD_KEYSPACES_DB11_POLICY: linearizable
-    COVEYD_KEYSPACES_DB12_POLICY: linearizable
-    COVEYD_KEYSPACES_DB13_POLICY: linearizable
-    COVEYD_KEYSPACES_DB14_POLICY: linearizable
-    COVEYD_KEYSPACES_DB15_POLICY: linearizable
+    COVEYD_PRESET: redis,memcached,dynamodb
   healthcheck:
     test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7201/health/ready"]
     interval: 5s
@@ -51,23 +33,39 @@ services:
     <<: *node
     build: .
     hostname: n1
-    ports: ["127.0.0.1:6379:6379", "127.0.0.1:7201:7201"]
+    ports: ["127.0.0.1:6379:6379", "127.0.0.1:7201:7201", "127.0.0.1:21211:11211", "127.0.0.1:28000:8000"]
     volumes: ["n1:/var/lib/covey"]
   n2:
     <<: *node
     hostname: n2
-    ports: ["127.0.0.1:6380:6379", "127.0.0.1:7202:7201"]
+    ports: ["127.0.0.1:6380:6379", "127.0.0.1:7202:7201", "127.0.0.1:21212:11211", "127.0.0.1:28001:8000"]
     volumes: ["n2:/var/lib/covey"]
   n3:
     <<: *node
     hostname: n3
-    ports: ["127.0.0.1:6381:6379", "127.0.0.1:7203:7201"]
+    ports: ["127.0.0.1:6381:6379", "127.0.0.1:7203:7201", "127.0.0.1:21213:11211", "127.0.0.1:28002:8000"]
     volumes: ["n3:/var/lib/covey"]
+  # Applies the description and exits.
+  apply:
+    image: localhost/covey:latest
+    pull_policy: never
+    entrypoint: [covey, apply, /etc/covey/cluster.conf, --wait-s=300]
+    environment:
+      COVEY_NODES: n1:7101,n2:7101,n3:7101
+    volumes: ["./configs/compose.conf:/etc/covey/cluster.conf:ro"]
+    depends_on: [n1, n2, n3]
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
   # One address that moves its clients to a healthy node. See docs/how-to/failover.md.
   proxy:
     image: docker.io/library/haproxy:2.6
     environment:
       COVEY_PROXY_ADDRESS: 0.0.0.0:6379
+      COVEY_HEALTH_PATH: /health/serving/default
+    # `up --wait` takes a service's exit for a failure unless another service waits for it.
+    depends_on:
+      apply: {condition: service_completed_successfully}
     ports: ["127.0.0.1:6378:6379"]
     volumes: ["./configs/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
     restart: unless-stopped

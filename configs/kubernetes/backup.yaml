@@ -7,8 +7,10 @@ data:
   backup.sh: |
     #!/bin/sh
     # Takes a backup in the directory $1, and deletes the backups older than $KEEP_CHAINS valid full ones.
+    # Further arguments are options of `covey backup`.
     set -eu
     directory=$1
+    shift
 
     # Sets $backups to the lines of `covey verify`, newest first.
     verify() {
@@ -60,8 +62,8 @@ data:
     echo "$backups" | grep -v -e ' sound$' -e '^$' | sed 's/^/damaged: /' >&2
     # Pruning first lets a lower $KEEP_CHAINS free a volume that is too full for another backup.
     prune
-    needs_full || exec covey backup "$directory" --rate "$RATE_MB"
-    covey backup "$directory" --rate "$RATE_MB" --full
+    needs_full || exec covey backup "$directory" --rate "$RATE_MB" "$@"
+    covey backup "$directory" --rate "$RATE_MB" --full "$@"
     verify
     newest_is_valid || { echo "the new backup is damaged; check the volume: $table" >&2 && exit 1; }
     prune

@@ -11,18 +11,28 @@ from typing import Any
 from api_server import AVAILABLE
 from kubelet import Cluster
 from load import connect
-from manifests import Chart
+from manifests import Chart, render
 from network import isolate
-from runtime import ContainerTest
+from runtime import Container, ContainerTest
 from support import WAIT_SECONDS, run, skips, wait_until
 
 PASSWORD = "-p a\"s's $(id) `id` \\n é*"
 AWKWARD = 'a: "b" #c {{ .Release.Name }} $(POD_NAME) $$ <&>'
+DESCRIPTION = """
+[users.reports]
+grants = ["reports=write"]
+password-file = "shop"
+
+[keyspaces.reports]
+policy = "linearizable"
+serves = "redis:1"
+"""
 
 
 @unittest.skipUnless(AVAILABLE, "run make container-tools")
 class NodesTest(ContainerTest):
     def deploy(self, values: dict[str, Any]) -> None:
+        self.values = values
         self.chart = Chart(values)
         self.cluster = Cluster(self.chart, self.start)
         self.addCleanup(self.cluster.close)
@@ -30,6 +40,11 @@ class NodesTest(ContainerTest):
 
     def covey(self, *arguments: str) -> str:
         return self.cluster.pods["covey-0"].container.execute("covey", *arguments)
+
+    def start_hook(self, **new_values: Any) -> Container:
+        self.chart.objects = render(self.values | new_values)
+        job = self.chart.specs("Job")["covey-apply"]["template"]
+        return self.start(self.cluster.settings("covey-apply", job))
 
     def check_pre_stop(self) -> None:
         pod = self.cluster.pods["covey-0"]
@@ -52,19 +67,20 @@ class NodesTest(ContainerTest):
                 "tls": {"http": True, "clientCertificate": "optional"},
                 "access": {"users": users},
                 "monitoring": {"enabled": True},
+                "backup": {"keySecret": "key"},
             }
         )
-        job = self.chart.specs("Job")["covey-users"]["template"]
+        self.chart.secrets["key"] = {"key": PASSWORD}
 
         # The job starts before the nodes. Without a password it fails, and a retry completes it.
         self.chart.secrets["covey-users"] = {"shop": ""}
-        first = self.start(self.cluster.settings("covey-users", job))
+        first = self.start_hook()
         self.cluster.scale(3)
         self.assertRaises(AssertionError, first.wait)
         self.assertIn("must hold the password", first.log())
         self.covey("user", "add", "ops", "--certificate")
         self.chart.secrets["covey-users"] = {"shop": PASSWORD + "\n"}
-        self.start(self.cluster.settings("covey-users", job)).wait()
+        self.start_hook().wait()
         self.assertIn("Access control is on", self.covey("user", "list"))
 
         tls = {"ssl": True, "ssl_ca_certs": self.chart.certs / "ca.crt"}
@@ -72,11 +88,19 @@ class NodesTest(ContainerTest):
             self.assertTrue(client.set("key", "value"))
         self.assertIn("covey_node_info", self.scrape())
         self.start(self.cluster.backup_settings()).wait()
+        [manifest] = self.cluster.claims["covey-backups"].glob("covey/*/manifest.json")
+        self.assertTrue(json.loads(manifest.read_text())["secrets"])
         for container in self.containers:
             self.assertNotIn(PASSWORD, container.log())
 
         self.covey("user", "remove", "backup")
-        self.start(self.cluster.settings("covey-users", job)).wait()
+        self.start_hook().wait()
+        self.start_hook(description=DESCRIPTION).wait()
+        for pod in self.cluster.pods.values():
+            listing = "covey", "user", "list"
+            wait_until(lambda: "reports" in pod.container.execute(*listing), "the user is known")
+        with connect(host=self.address, username="reports", password=PASSWORD, db=1, **tls) as x:
+            self.assertTrue(x.ping())
         self.assertNotIn("backup", self.covey("user", "list"))
         self.check_pre_stop()
 
@@ -115,8 +139,17 @@ class NodesTest(ContainerTest):
         target = "X-Amz-Target: DynamoDB_20120810.ListTables"
         request = "curl", "--header", target, "--data", "{}", f"http://{self.address}:8000"
         wait_until(lambda: "TableNames" in run(*request), "the DynamoDB port lists tables")
+        self.check_description_repairs_a_port()
         self.check_retention()
         self.check_pre_stop()
+
+    def check_description_repairs_a_port(self) -> None:
+        pods = self.cluster.pods.values()
+        self.covey("keyspace", "remove", "memcached", "--yes")
+        wait_until(lambda: not any(x.is_ready() for x in pods), "no pod is ready")
+        cache = '[keyspaces.pages]\npolicy = "cache"\nserves = "memcached"'
+        self.start_hook(description=cache).wait()
+        wait_until(lambda: all(x.is_ready() for x in pods), "all pods are ready")
 
     def back_up(self, **environment: str) -> list[pathlib.Path]:
         """Runs the job, and returns the backups that remain."""

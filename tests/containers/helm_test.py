@@ -1,6 +1,7 @@
 """What the Helm chart renders, and what a real API server and its controllers make of it."""
 
 import json
+import re
 import shutil
 import unittest
 from typing import Any
@@ -15,6 +16,8 @@ from support import SOURCE, TOOLS, run, skips, wait_until
 RELEASE = "71a5e4d"
 ADMIN = {"name": "ops", "certificate": True, "role": "admin"}
 AWKWARD = 'a: "b" #c\n{{ .Release.Name }} $(POD_NAME) $$ \\ é <&>'
+SAME_TEAM = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"team": "1"}}}
+APART = {"requiredDuringSchedulingIgnoredDuringExecution": [SAME_TEAM]}
 EVERYTHING: dict[str, Any] = {
     "image": {"tag": "1.10", "pullSecrets": ["007"]},
     "storage": {"className": "no"},
@@ -22,11 +25,18 @@ EVERYTHING: dict[str, Any] = {
     "dynamodb": {"enabled": True},
     "tls": {"http": True, "secret": "1e3"},
     "access": {"users": [ADMIN, {"name": "null", "passwordKey": "on"}]},
-    "backup": {"schedule": "*/5 * * * *", "deadlineSeconds": 1000000},
+    "backup": {"schedule": "*/5 * * * *", "deadlineSeconds": 1000000, "keySecret": "12"},
     "monitoring": {"enabled": True, "labels": {"release": "true"}},
     "dashboard": {"enabled": True},
     "autoscaler": {"enabled": True},
-    "placement": {"nodeSelector": {"disk": "1"}, "tolerations": [{"operator": "Exists"}]},
+    "placement": {
+        "nodeSelector": {"disk": "1"},
+        "tolerations": [{"operator": "Exists"}],
+        "affinity": {"podAntiAffinity": APART},
+    },
+    "description": AWKWARD,
+    "service": {"type": "NodePort", "annotations": {"note": AWKWARD}},
+    "podLabels": {"team": "1"},
     "podAnnotations": {"note": AWKWARD},
 }
 
@@ -60,6 +70,9 @@ class RenderTest(unittest.TestCase):
         refused: list[tuple[str, dict[str, Any]]] = [
             ("replicas", {"replicas": 2}),
             ("tag", {"image": {"tag": 1.10}}),
+            ("digest", {"image": {"digest": "latest"}}),
+            ("podLabels", {"podLabels": {"app.kubernetes.io/name": "other"}}),
+            ("keySecret", EVERYTHING | {"backup": {"keySecret": "key", "user": "null"}}),
             ("keepChain", {"backup": {"keepChain": 1}}),
             # An empty list of names would allow the deletion of every claim.
             ("mostNodes", {"autoscaler": {"mostNodes": 3}}),
@@ -95,6 +108,18 @@ class RenderTest(unittest.TestCase):
             flags(others, "default"), {"dynamodb.policy=lww", "memcached.policy=linearizable"}
         )
         self.assertIn("dynamodb.ordered=false", flags({"dynamodb": {"ordered": False}}, "default"))
+
+    def test_a_digest_replaces_the_tag_in_every_pod(self) -> None:
+        digest = "sha256:" + "0" * 64
+        text = json.dumps(render(EVERYTHING | {"image": {"digest": digest}}))
+        self.assertEqual(set(re.findall('"image": "(.*?)"', text)), {f"localhost/covey@{digest}"})
+
+    def test_an_upgrade_with_reuse_values_can_omit_the_newer_values(self) -> None:
+        values: dict[str, Any] = {"access": {"users": [ADMIN]}}
+        older = values | dict.fromkeys(["description", "service", "podLabels"])
+        for section, key in ("image", "digest"), ("backup", "keySecret"), ("placement", "affinity"):
+            older[section] = {key: None}
+        self.assertEqual(render(older), render(values))
 
     def test_the_memory_request_follows_the_limit_unless_it_is_set(self) -> None:
         def requests(resources: dict[str, Any]) -> Any:
@@ -237,11 +262,22 @@ class ControllerTest(ContainerTest):
         self.assertEqual(spec["replicas"], 5)
         self.assertEqual(spec["template"]["spec"]["containers"][0]["image"], "localhost/covey:2")
         self.assertEqual(spec["template"]["metadata"]["annotations"], {"note": AWKWARD})
+        self.assertEqual(spec["template"]["metadata"]["labels"]["team"], "1")
+        self.assertEqual(spec["template"]["spec"]["affinity"], {"podAntiAffinity": APART})
+        self.assertEqual(self.api.get("service/true-client")["spec"]["type"], "NodePort")
+        self.assertEqual(self.api.get("configmap/true-apply")["data"]["cluster.conf"], AWKWARD)
         dashboard = json.loads(self.api.get("configmap/true-dashboard")["data"]["covey.json"])
         source = SOURCE / "configs/monitoring/grafana.json"
         self.assertEqual(dashboard, json.loads(source.read_text()))
         self.api.helm("uninstall", "true")
         self.api.get("pvc/true-backups")
+
+    def test_a_pod_uses_the_backup_claim_before_any_hook_or_backup_runs(self) -> None:
+        self.install("new", {})
+        selector = "--selector=app.kubernetes.io/name=new,app.kubernetes.io/component=bind"
+        wait_until(lambda: self.api.get("pods", selector)["items"], "the pod exists")
+        [volume] = self.api.get("pods", selector)["items"][0]["spec"]["volumes"]
+        self.assertEqual(volume["persistentVolumeClaim"], {"claimName": "new-backups"})
 
     def test_a_backup_whose_pod_never_starts_fails_at_its_deadline(self) -> None:
         self.install("stuck", {"backup": {"deadlineSeconds": 1}})

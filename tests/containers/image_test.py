@@ -4,15 +4,17 @@ import functools
 import json
 import re
 import shlex
+import socket
 import subprocess
 import unittest
+import unittest.mock
 import urllib.request
 
 import yaml
 from load import Load, connect
 from network import GATEWAY, Endpoint, Relay, isolate
 from runtime import Container, ContainerTest, Settings, runtime
-from support import IMAGE, SOURCE, TOOLS, run, skips, wait_until
+from support import IMAGE, SOURCE, TOOLS, WAIT_SECONDS, run, skips, wait_until
 
 COMPOSE = SOURCE / "compose.yaml"
 VOLUME = "/var/lib/covey"
@@ -51,6 +53,7 @@ class ComposeTest(ContainerTest):
     def setUp(self) -> None:
         self.services = yaml.safe_load(COMPOSE.read_text())["services"]
         self.proxy = self.services.pop("proxy")
+        self.apply = self.services.pop("apply")
         self.nodes: dict[str, Container] = {}
         self.new_volume = functools.cache(lambda name, path: runtime().volume_from_image(path))
         runtime().network.resolve = self.resolve
@@ -72,6 +75,23 @@ class ComposeTest(ContainerTest):
         for name in names:
             check = self.services[name]["healthcheck"]["test"][1:]
             wait_until(lambda: self.nodes[name].succeeds(*check), f"{name} is healthy")
+
+    def start_apply(self) -> Container:
+        settings = Settings("apply", self.apply["environment"], self.apply["entrypoint"])
+        source, path, _ = self.apply["volumes"][0].split(":")
+        settings.volumes[path] = SOURCE / source
+        return self.start(settings)
+
+    def check_other_protocols(self, ports: dict[int, list[int]]) -> None:
+        def misses(port: int) -> bool:
+            with socket.create_connection(("127.0.0.1", port), WAIT_SECONDS) as memcached:
+                memcached.sendall(b"delete key\r\n")
+                return memcached.recv(100) == b"NOT_FOUND\r\n"
+
+        curl = "curl", "--header", "X-Amz-Target: DynamoDB_20120810.ListTables", "--data", "{}"
+        for cache, tables in zip(ports[11211], ports[8000], strict=True):
+            wait_until(lambda: misses(cache), "the cache serves")
+            wait_until(lambda: "TableNames" in run(*curl, f"127.0.0.1:{tables}"), "tables serve")
 
     def publish_ports(self) -> dict[int, list[int]]:
         """Returns the host's ports by the containers' port."""
@@ -112,10 +132,13 @@ class ComposeTest(ContainerTest):
         ports = self.publish_ports()
         # The proxy starts before any name resolves, and must follow each new address.
         proxy = {"host": "127.0.0.1", "port": self.start_proxy()}
+        apply = self.start_apply()
         self.up(*self.services)
+        apply.wait()
+        self.check_other_protocols(ports)
         status = json.loads(self.nodes["n1"].execute("covey", "status", "--json"))
         keyspaces = [(x["policy"], str(x["replication"])) for x in status["keyspaces"]]
-        self.assertEqual(keyspaces, [("linearizable", "3")] * 16)
+        self.assertCountEqual(keyspaces, [("linearizable", "3")] * 17 + [("cache", "1")])
         for port in ports[7201]:
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as response:
                 self.assertIn(b"covey_member_up", response.read())
@@ -135,6 +158,27 @@ class ComposeTest(ContainerTest):
             node.stop()
         self.up(*reversed(self.services))
         load.verify()
+
+    def test_volumes_with_only_redis_keep_their_state_and_gain_the_other_protocols(self) -> None:
+        def covey(*arguments: str) -> str:
+            """A healthy node may still be connecting to the others, or waiting for a leader."""
+            node = self.nodes["n1"]
+            wait_until(lambda: node.succeeds("covey", "set", "probe", "1"), "n1 reaches a leader")
+            return node.execute("covey", "--timeout-ms=60000", *arguments)
+
+        # All services share this object.
+        environment = self.services["n1"]["environment"]
+        with unittest.mock.patch.dict(environment, COVEYD_PRESET="redis"):
+            self.up(*self.services)
+        covey("set", "greeting", "hello")
+        covey("keyspace", "alter", "default", "--max-mb=77")
+        for node in self.nodes.values():
+            node.stop()
+        self.up(*self.services)
+        self.start_apply().wait()
+        self.check_other_protocols(self.publish_ports())
+        self.assertEqual(covey("get", "greeting").strip(), "hello")
+        self.assertIn("max-mb = 77", covey("describe"))
 
 
 if __name__ == "__main__":

@@ -141,14 +141,18 @@ class Cluster:
             (folder / "lost+found").mkdir(0o700)
             self.claims[claim] = folder
             return folder
-        if files := source.get("secret"):
-            data = self.manifests.secrets[files["secretName"]]
-        else:
-            files = source["configMap"]
-            data = self.manifests.find("ConfigMap", files["name"])["data"]
-        for item in files.get("items") or [{"key": x, "path": x} for x in data]:
-            (folder / item["path"]).write_text(data[item["key"]])
-            (folder / item["path"]).chmod(files.get("defaultMode", 0o644) | 0o440)
+        projection = source.get("projected", {"sources": [source]})
+        for part in projection["sources"]:
+            if files := part.get("secret"):
+                name, secrets = files.get("secretName") or files["name"], self.manifests.secrets
+                data = secrets.get(name, {}) if files.get("optional") else secrets[name]
+            else:
+                files = part["configMap"]
+                data = self.manifests.find("ConfigMap", files["name"])["data"]
+            mode = (projection | files).get("defaultMode", 0o644) | 0o440
+            for item in files.get("items") or [{"key": x, "path": x} for x in data]:
+                (folder / item["path"]).write_text(data[item["key"]])
+                (folder / item["path"]).chmod(mode)
         return folder
 
     def settings(self, name: str, template: dict[str, Any]) -> Settings:

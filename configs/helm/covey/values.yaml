@@ -4,6 +4,8 @@
 image:
   repository: localhost/covey
   tag: latest
+  # As in sha256:HEX. It replaces the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets.
   pullSecrets: []
@@ -24,11 +26,17 @@ storage:
   className: ""
 
 # The `keyspaces.NAME.*` settings of docs/reference/settings.md. They take effect only when the
-# cluster forms; afterwards, use `covey keyspace`. They are added to the defaults of the port that
+# cluster forms; afterwards, use `description`. They are added to the defaults of the port that
 # serves the keyspace, unless they name another policy.
 keyspaces:
   default:
     policy: linearizable
+
+# The text of a description for `covey apply`, as with `--set-file description=cluster.conf`. Each
+# installation and upgrade applies it after `access.users`, and so undoes other changes to what it
+# lists. It removes no user or keyspace. Its secret files are the keys of `access.secret`. If it is
+# what switches access control on, it must also list `backup.user` and `monitoring.user`.
+description: ""
 
 # Other settings of docs/reference/settings.md, by section.
 settings:
@@ -47,7 +55,8 @@ redis:
   enabled: true
   port: 6379
 
-# To enable one of the next two ports on a running cluster, also run `covey keyspace add`.
+# To enable one of the next two ports on a running cluster, add its keyspace with `description` or
+# `covey keyspace add`. A pod is not ready while one of its ports lacks its keyspace.
 memcached:
   enabled: false
   port: 11211
@@ -59,6 +68,12 @@ dynamodb:
   port: 8000
   # By default linearizable and ordered, with automatic splits.
   keyspace: dynamodb
+
+# RELEASE-client. Clients outside Kubernetes also need an ipBlock in `networkPolicy.clients`.
+service:
+  # ClusterIP, NodePort or LoadBalancer. Empty leaves it to Kubernetes, whose default is ClusterIP.
+  type: ""
+  annotations: {}
 
 # Every Secret with a certificate has the keys tls.crt, tls.key and ca.crt.
 tls:
@@ -72,7 +87,7 @@ tls:
   http: false
 
 # While access control is off, each installation or upgrade adds these users and switches it on.
-# Afterwards, use `covey user`. One user must have the role admin.
+# Afterwards, use `description` or `covey user`. One user must have the role admin.
 access:
   users: []
   # - {name: ops, certificate: true, role: admin}
@@ -95,6 +110,9 @@ backup:
   tlsSecret: ""
   # The certificate's common name. It is added to the first users, unless they list it.
   user: backup
+  # A Secret whose entry `key` has at least 16 characters. Backups then include the users, with their
+  # passwords and access keys encrypted. `user` needs the role admin, and gets it as a first user.
+  keySecret: ""
   # A claim to use instead of creating RELEASE-backups.
   existingClaim: ""
   # Needs room for one chain more than `keepChains`.
@@ -153,9 +171,12 @@ placement:
   whenUnsatisfiable: ScheduleAnyway
   # Makes each zone a rack. Set it before the first installation, and not with the autoscaler.
   racksFromZones: false
+  # For the nodes' pods.
+  affinity: {}
   # For all pods of the chart.
   nodeSelector: {}
   tolerations: []
 
 # For the nodes' pods.
 podAnnotations: {}
+podLabels: {}

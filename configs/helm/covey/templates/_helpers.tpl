@@ -42,7 +42,8 @@ tolerations: {{ toJson . }}
 {{- end }}
 
 {{- define "covey.container" -}}
-image: {{ print .Values.image.repository ":" .Values.image.tag | quote }}
+{{- $image := .Values.image -}}
+image: {{ print $image.repository (empty $image.digest | ternary (print ":" $image.tag) (print "@" $image.digest)) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false

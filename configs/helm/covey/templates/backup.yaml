@@ -24,6 +24,9 @@ spec:
             - name: backup
               {{- include "covey.container" . | nindent 14 }}
               command: [sh, /etc/covey/scripts/backup.sh, /backups/covey]
+              {{- if $backup.keySecret }}
+              args: [--secrets-key-file, /etc/covey/backup/key]
+              {{- end }}
               env:
                 - {name: CHAIN_LENGTH, value: "{{ int $backup.chainLength }}"}
                 # Backups older than this many valid full backups are deleted. 0 keeps all.
@@ -41,11 +44,18 @@ spec:
                 {{- if .Values.tls.enabled }}
                 - {name: tls, mountPath: /etc/covey/tls, readOnly: true}
                 {{- end }}
+                {{- if $backup.keySecret }}
+                - {name: key, mountPath: /etc/covey/backup, readOnly: true}
+                {{- end }}
           volumes:
             - name: backups
               persistentVolumeClaim: {claimName: {{ $backup.existingClaim | default (print .Release.Name "-backups") | quote }}}
             - name: scripts
               configMap: {name: {{ .Release.Name }}-backup}
+            {{- with $backup.keySecret }}
+            - name: key
+              secret: {secretName: {{ quote . }}, defaultMode: 288}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             {{- include "covey.tlsVolume" ($backup.tlsSecret | default (print .Release.Name "-backup-tls")) | nindent 12 }}
             {{- end }}

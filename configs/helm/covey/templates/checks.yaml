@@ -15,6 +15,11 @@
 {{- if and .Values.autoscaler.enabled .Values.placement.racksFromZones }}
 {{- fail "the autoscaler needs one StatefulSet per rack: switch off autoscaler.enabled or placement.racksFromZones" }}
 {{- end }}
+{{- range $label, $_ := include "covey.labels" (list . "node") | fromYaml }}
+{{- if hasKey ($.Values.podLabels | default dict) $label }}
+{{- fail (printf "the chart selects pods by %s: remove it from podLabels" $label) }}
+{{- end }}
+{{- end }}
 {{- $names := list }}
 {{- $roles := list }}
 {{- range .Values.access.users }}
@@ -23,6 +28,9 @@
 {{- end }}
 {{- if not (or .certificate .passwordKey) }}
 {{- fail (printf "the user %s cannot log in: set certificate or passwordKey" .name) }}
+{{- end }}
+{{- if and $.Values.backup.keySecret (eq .name $.Values.backup.user) (ne (.role | default "none") "admin") }}
+{{- fail (printf "only an administrator can use backup.keySecret: give the user %s the role admin" .name) }}
 {{- end }}
 {{- $names = append $names .name }}
 {{- $roles = append $roles .role }}

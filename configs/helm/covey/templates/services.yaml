@@ -16,7 +16,13 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-client
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{ include "covey.labels" (list . "node") }}
   ports:
     - {name: native, port: 7101, targetPort: native}

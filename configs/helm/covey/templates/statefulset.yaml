@@ -25,7 +25,7 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ with .Values.podLabels }}{{ merge (fromYaml $labels) . | toJson }}{{ else }}{{ $labels }}{{ end }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -34,6 +34,9 @@ spec:
       # {{ $wait }} s for the preStop hook, and 180 s for the node to drain requests and save its state.
       terminationGracePeriodSeconds: {{ add $wait 180 }}
       {{- include "covey.pod" . | nindent 6 }}
+      {{- with .Values.placement.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
       # ScheduleAnyway lets a one-machine cluster run. In production, use DoNotSchedule.
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
