@@ -7,7 +7,9 @@ set(libraries core messages network client)
 if(NOT COVEY_CLIENT_ONLY)
   list(APPEND libraries command)
   install(TARGETS coveyd covey RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-  install(FILES configs/annotated.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/covey)
+  install(FILES configs/annotated.conf configs/cluster.conf configs/haproxy.cfg
+                configs/monitoring/alerts.yml configs/monitoring/grafana.json
+          DESTINATION ${CMAKE_INSTALL_DATADIR}/covey)
 endif()
 if(TARGET covey_bench)
   # Built by `make bench` and `make test` only.

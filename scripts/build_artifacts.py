@@ -35,6 +35,7 @@ STATICALLY_LINKED = {"liblua5.1-0-dev", "lua-cjson-dev", "lua-bitop-dev"}
 SHARED_FILES = {
     ".": [
         "configs/annotated.conf",
+        "configs/cluster.conf",
         "configs/haproxy.cfg",
         "configs/monitoring/*",
         "scripts/make-certs.sh",

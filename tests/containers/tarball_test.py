@@ -35,6 +35,8 @@ class TarballTest(unittest.TestCase):
         prefix.mkdir()
         work.mkdir()
         run("tar", "xf", tarball, "-C", prefix, "--strip-components=1")
+        for name in "cluster.conf", "alerts.yml", "grafana.json":
+            self.assertTrue((prefix / "share/covey" / name).is_file(), name)
         inside = [pathlib.Path("/", x.relative_to(root)) for x in (prefix, work)]
         isolated = ["unshare", "--net", "--pid", "--kill-child", f"--mount-proc={root / 'proc'}"]
         loopback = ["sh", "-ec", 'ip link set lo up; exec "$@"', "sh"]

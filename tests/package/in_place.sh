@@ -19,12 +19,14 @@ serve() { # serve COMMAND...: runs it beside a node as the package configures it
   return "$code"
 }
 
+scripts/setup-debian.sh containers
 DEBIAN_FRONTEND=noninteractive dpkg --install build/packages/{covey-client,covey-server,libcovey-dev}_*.deb
 serve covey --timeout-ms 20000 set greeting hello
 for page in man1/covey.1 man8/coveyd.8; do
   [ -s "/usr/share/man/$page.gz" ] || { say "$page is missing"; exit 1; }
 done
 [ -x /usr/share/covey/scaling/kubernetes.sh ] || { say "the scaling programs are missing"; exit 1; }
+COVEY_BIN=/usr/bin /usr/bin/python3 -B tests/containers/journey_test.py -v
 dpkg --remove covey-server
 [ -d /var/lib/covey/data ] || { say "the data went with the package"; exit 1; }
 dpkg --install build/packages/covey-server_*.deb
