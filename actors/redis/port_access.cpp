@@ -50,12 +50,6 @@ size_t database_after(const redis_host& host, const redis_request& request,
 }
 
 void port_access::adopt(core::port_policy next) {
-  const auto& old = *policy_.databases;
-  auto is_remapped
-    = std::mismatch(old.begin(), old.end(), next.databases->begin(),
-                    next.databases->end())
-        .first
-      != old.end();
   policy_ = std::move(next);
   std::vector<std::shared_ptr<redis_session>> all;
   for (const auto& entry : host_.sessions())
@@ -64,13 +58,20 @@ void port_access::adopt(core::port_policy next) {
   for (const auto& session : all) {
     auto& client = session->client();
     auto before = client.rights;
+    if (const auto& old = before->databases();
+        old.size() > policy_.databases->size()
+        || !std::equal(old.begin(), old.end(), policy_.databases->begin())) {
+      // The old rights keep running commands in the old keyspaces.
+      revoked.push_back(session.get());
+      continue;
+    }
     client.rights
       = std::make_shared<core::client_rights>(policy_, before->identity());
     update_labels(host_, client);
-    if (!is_remapped && !client.rights->may().revokes(before->may()))
+    if (!client.rights->may().revokes(before->may()))
       continue;
     revoked.push_back(session.get());
-    if (!is_remapped && may_log())
+    if (may_log())
       node_.info("access: closing the Redis connection of " + before->describe()
                  + " at " + client.address + ", whose access was revoked");
   }

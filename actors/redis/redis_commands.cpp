@@ -303,6 +303,14 @@ reply needs_linearizable(const core::command_spec& spec) {
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
   keyspace_scope result{host.keyspace_id_of(client.database), client.level};
+  // A command ends in the keyspaces for which its rights were checked, even if
+  // a database has got another keyspace since.
+  if (client.rights && &client.rights->databases() != &host.databases()) {
+    const auto& names = client.rights->databases();
+    result.keyspace = client.database < names.size()
+                        ? core::keyspace_id(names[client.database])
+                        : 0;
+  }
   // There, ONE would let commands such as MOVE read a stale value.
   if (result.level.level != core::consistency_level::keyspace_default
       && has_leaders(host, result.keyspace))

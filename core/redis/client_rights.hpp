@@ -59,6 +59,10 @@ public:
              ? who_.in_file.name
              : who_.cluster.name();
   }
+  /// The keyspaces to which these rights refer, by database.
+  const std::vector<std::string>& databases() const {
+    return *policy_.databases;
+  }
   bool has(keyspace_right right, size_t database) const {
     return database < by_database_.size() && by_database_[database] >= right;
   }

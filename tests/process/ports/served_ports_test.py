@@ -49,6 +49,20 @@ class ServedPortsTest(PresetCase):
         self.assertRaises(ConnectionError, client.read)
         self.assertIn("out of range", self.connect_redis("n3").run(["SELECT", 16]))
 
+    def test_a_running_transaction_stays_in_its_keyspace(self):
+        self.start_preset()
+        for words in ["old", "--serves", "redis:16"], ["new"]:
+            self.done(self.keyspace("add", *words, "--policy", "lww", "--replication", 1))
+        client, watcher = self.connect_redis(), self.connect_redis()
+        steps = [x for i in range(1000) for x in (["SET", i, 1], ["INCR", "n"])]
+        client.run_pipeline([["SELECT", 16], ["MULTI"], *steps])
+        watcher.run(["SELECT", 16])
+        client.send(["EXEC"])
+        wait_until(lambda: watcher.run(["GET", 0]) == b"1", WAIT_SECONDS, "EXEC runs")
+        self.done(self.keyspace("alter", "new", "--serves", "redis:16"))
+        self.assertRaises(ConnectionError, watcher.read)
+        self.assertEqual(self.done(self.cluster.covey("--keyspace", "new", "keys")), b"")
+
     def test_each_port_has_its_own_keyspace_and_can_get_another(self):
         self.start_preset()
         redis, cache = self.connect_redis(), self.connect_memcached()
