@@ -100,6 +100,10 @@ void attach_audit_log(node_context& node) {
 void warn_of_settings(const node_config& config, const core::epoch& epoch) {
   auto lines
     = ignored_settings(config.listed_keyspaces, epoch, config.written_settings);
+  if (epoch.members.size() == 1 && config.cluster.members.size() > 1)
+    lines.emplace_back("several members are configured, but the data directory "
+                       "belongs to a cluster of this node alone; to join the "
+                       "others, start with an empty data directory");
   auto ports = configured_ports(config);
   for (auto& x : core::port_problems(epoch, ports))
     lines.push_back(std::move(x.text));

@@ -42,8 +42,20 @@ std::vector<std::string> user_differences(const core::access_policy& from,
   auto text = core::difference(from, to);
   for (std::string_view rest = text; !rest.empty();)
     result.push_back(ini::trimmed(core::take_until(rest, ';')));
-  if (result.empty())
-    result.emplace_back("an access key has a new secret");
+  return result;
+}
+
+std::vector<std::string> user_warnings(const core::epoch& from,
+                                       const core::access_policy& to) {
+  std::vector<std::string> result;
+  if (from.access.enforced && !to.enforced)
+    result.emplace_back("without access control, every client has all rights");
+  for (const auto& x : to.users)
+    for (const auto& grant : x.grants)
+      if (auto name = grant.first.substr(0, grant.first.find('/'));
+          name != "*" && from.find_keyspace(name) == nullptr)
+        result.push_back("user " + x.name + " has a grant on keyspace " + name
+                         + ", which does not exist");
   return result;
 }
 
@@ -83,6 +95,17 @@ bool cluster_plan::keeps_own_access() const {
          && (node_.by_password() ? !me->passwords.empty() : me->by_certificate);
 }
 
+core::port_keyspaces cluster_plan::configured_ports() const {
+  const auto& databases = node_.databases();
+  return {
+    {databases.begin(), databases.end()}, node_.memcached(), node_.dynamodb()};
+}
+
+std::string cluster_plan::shared_keyspace() const {
+  return core::shared_keyspace_warning(
+    core::served_keyspaces(epoch_, configured_ports()));
+}
+
 std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
   auto made = core::make_next(epoch_, effect);
   if (!made.next)
@@ -90,23 +113,15 @@ std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
   if (core::format_of(*made.next) > node_.common_format())
     return "some member runs an older version, or has not started yet; upgrade "
            "and start all members first";
-  const auto& databases = node_.databases();
-  auto ports = core::judge_ports(epoch_, *made.next,
-                                 {{databases.begin(), databases.end()},
-                                  node_.memcached(),
-                                  node_.dynamodb()});
+  auto ports = core::judge_ports(epoch_, *made.next, configured_ports());
   if (!ports.refusal.empty())
     return ports.refusal;
-  x.warnings = core::warnings_of(epoch_, *made.next);
-  x.warnings.insert(x.warnings.end(), ports.warnings.begin(),
-                    ports.warnings.end());
+  for (const auto& more :
+       {core::warnings_of(epoch_, *made.next), ports.warnings})
+    x.warnings.insert(x.warnings.end(), more.begin(), more.end());
   for (const auto& old : epoch_.keyspaces) {
     const auto& next = *made.next->find_keyspace(old.name);
     x.deletes_data = x.deletes_data || shortens_feed(old.feed, next.feed);
-    if (!old.serves.empty() && old.serves != next.serves)
-      x.warnings.push_back("keyspace " + old.name
-                           + " keeps its data, but no longer serves "
-                           + old.serves);
   }
   epoch_ = std::move(*made.next);
   steps_.push_back(std::move(x));
@@ -178,7 +193,9 @@ std::string cluster_plan::set_users(const core::access_policy& wanted) {
   request.set_verb(wire::UserRequest::REPLACE);
   request.set_policy(core::encode_policy(wanted));
   request.set_replaced_hash(effect.replaced_hash);
-  return add_step({request, user_differences(epoch_.access, wanted)}, effect);
+  return add_step({request, user_differences(epoch_.access, wanted),
+                   user_warnings(epoch_, wanted)},
+                  effect);
 }
 
 failure

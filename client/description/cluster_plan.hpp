@@ -41,6 +41,8 @@ public:
   }
   /// Whether the user of this command keeps the role admin and a way to log in.
   bool keeps_own_access() const;
+  /// As `core::shared_keyspace_warning`.
+  std::string shared_keyspace() const;
 
   /// Adds or alters the keyspace. A new replication also applies to the
   /// keyspaces that are stored with it.
@@ -54,6 +56,7 @@ public:
                const std::function<void(const step&)>& on_done) const;
 
 private:
+  core::port_keyspaces configured_ports() const;
   std::string add_step(step x, const core::epoch_change& effect);
 
   core::epoch epoch_;

@@ -97,22 +97,55 @@ private:
 
   void plan_keyspaces() {
     const auto before = core::target_of(plan_->epoch());
+    auto was_shared = !plan_->shared_keyspace().empty();
     for (const auto& name : keyspaces_in_order(wanted_, before)) {
       const auto& x = wanted_.keyspaces.at(name);
       note(x.line, plan_->set_keyspace(name, x));
     }
+    if (!was_shared)
+      note(0, plan_->shared_keyspace());
+    std::string kept;
     for (const auto& ks : before.keyspaces) {
       auto listed = wanted_.keyspaces.find(ks.name);
       auto is_listed = listed != wanted_.keyspaces.end();
       if (ks.removed)
         continue;
-      if (!is_listed && opts_.apply.prunes && !wanted_.keyspaces.empty())
+      auto next = plan_->keyspace(ks.name);
+      auto is_unwanted
+        = !is_listed && opts_.apply.prunes && !wanted_.keyspaces.empty();
+      auto is_served = next && !next->serves.empty();
+      if (is_unwanted && is_served)
+        kept += (kept.empty() ? "" : ", ") + ks.name;
+      if (is_unwanted && !is_served)
         note(0, plan_->remove_keyspace(ks.name));
-      else if (auto next = plan_->keyspace(ks.name);
-               next && next->replication != ks.replication)
+      else if (next && next->replication != ks.replication)
         check_replication(*next,
                           is_listed ? listed->second : described_keyspace{});
     }
+    if (!kept.empty())
+      print_warning(
+        "apply",
+        "these keyspaces are not pruned, because they serve a port: " + kept);
+  }
+
+  /// Both cases follow from a wrong --join at the first start.
+  void warn_of_single_copies() const {
+    const auto x = core::target_of(plan_->epoch());
+    if (x.members.size() == 1 && opts_.nodes.size() > 1)
+      print_warning("apply",
+                    "several nodes are listed, but " + x.members.front().name
+                      + " is the only member of its cluster; start the others "
+                        "with --join and an empty data directory");
+    auto single = std::find_if(x.keyspaces.begin(), x.keyspaces.end(),
+                               [](const auto& ks) {
+                                 return !ks.removed && !ks.is_cache()
+                                        && to_string(ks.replication) == "1";
+                               });
+    if (x.members.size() > 2 && single != x.keyspaces.end())
+      print_warning("apply", "keyspace " + single->name
+                               + " has only one replica, so losing a node "
+                                 "loses data; set replication = 3, and check "
+                                 "the other keyspaces with 'covey status'");
   }
 
   void check_replication(const core::keyspace& next,
@@ -168,6 +201,7 @@ private:
   }
 
   int carry_out() {
+    warn_of_single_copies();
     for (const auto& line : secrets_.warnings())
       print_warning("apply", line);
     for (const auto& x : plan_->steps())

@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/warnings.hpp"
+#include "covey/client/description/user_secrets.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/network/password.hpp"
@@ -17,12 +18,32 @@ void add_listed_name(std::string& list, const std::string& name) {
   list += (list.empty() ? "" : ", ") + name;
 }
 
-/// A user needs some credentials. No known password has this hash.
-core::password_hash unusable_password() {
-  return {
-    core::password_hash::usual_iterations,
-    network::generate_password().substr(0, core::password_hash::salt_bytes),
-    std::string(core::password_hash::key_bytes, '\0')};
+/// For the users that exist already. Secrets may have been changed on purpose
+/// since the backup, so they are replaced only if `overwrites` is set.
+void restore_secrets(const core::access_policy& saved, bool overwrites,
+                     core::access_policy& out) {
+  std::string kept;
+  for (auto& x : out.users) {
+    const auto* old = saved.find(x.name);
+    if (old == nullptr || (old->passwords.empty() && old->access_keys.empty()))
+      continue;
+    auto restored = x;
+    restored.passwords = old->passwords;
+    restored.access_keys = old->access_keys;
+    if (overwrites
+        || (!x.by_certificate && !has_usable_password(x)
+            && x.access_keys.empty()))
+      x = restored;
+    else if (core::encode_policy({false, {x}})
+             != core::encode_policy({false, {restored}}))
+      add_listed_name(kept, x.name);
+  }
+  if (!kept.empty())
+    print_warning("restore", "these users keep their present passwords and "
+                             "access keys, which may differ from the backup's: "
+                               + kept
+                               + "; to replace them, repeat the command with "
+                                 "--continue --with-description");
 }
 
 /// Whether a restore replaces this value of an existing keyspace. The presets
@@ -126,8 +147,18 @@ void description_restore::plan_keyspace(const std::string& name,
         && (!is_replaced(option, option.value_in(*current))
             || !option.applies_to(current->policy)))
       wanted.options.erase(option.key);
+  auto& port = wanted.options["serves"].value;
+  for (const auto& other : plan.epoch().keyspaces)
+    if (!port.empty() && other.serves == port && !opts_.with_description
+        && wanted_.keyspaces.count(other.name) == 0)
+      print_warning("restore",
+                    "keyspace " + other.name
+                      + " is not in the backup, and continues to serve "
+                      + std::exchange(port, {})
+                      + "; to change that, use 'covey keyspace alter " + name
+                      + " --serves'");
   // An empty value would take a port from a keyspace of the new cluster.
-  if (wanted.options["serves"].value.empty())
+  if (port.empty())
     wanted.options.erase("serves");
   if (plan.set_keyspace(name, wanted).empty())
     return;
@@ -152,6 +183,8 @@ void description_restore::plan_users(cluster_plan& plan) const {
       "add them and switch access control on with 'covey apply'");
   const auto current = plan.epoch().access;
   auto next = current;
+  if (secrets_)
+    restore_secrets(*secrets_, opts_.with_description, next);
   std::string skipped;
   std::string locked;
   for (const auto& [name, x] : wanted_.users) {
@@ -214,6 +247,8 @@ int description_restore::finish() {
     error = plan->send(opts_, kv_, [](const cluster_plan::step& x) {
       for (const auto& line : x.lines)
         std::fprintf(stderr, "covey: restore: %s\n", line.c_str());
+      for (const auto& line : x.warnings)
+        print_warning("restore", line);
     });
   }
   if (error.code == errc::none)

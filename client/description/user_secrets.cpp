@@ -34,6 +34,20 @@ core::access_key parse_access_key(std::string_view text) {
 
 } // namespace
 
+core::password_hash unusable_password() {
+  return {
+    core::password_hash::usual_iterations,
+    network::generate_password().substr(0, core::password_hash::salt_bytes),
+    std::string(core::password_hash::key_bytes, '\0')};
+}
+
+bool has_usable_password(const core::user& x) {
+  return std::any_of(
+    x.passwords.begin(), x.passwords.end(), [](const auto& hash) {
+      return hash.key.find_first_not_of('\0') != std::string::npos;
+    });
+}
+
 void user_secrets::generate(const described_option& file,
                             const std::string& text) {
   if (!generated_.emplace((folder_ / file.value).lexically_normal(), text)
@@ -49,7 +63,7 @@ void user_secrets::take_password(const described_option& file,
   std::optional<std::string> password;
   if (file_exists(path))
     password = read_password_file(path, error);
-  else if (out.passwords.empty())
+  else if (!has_usable_password(out))
     generate(file, password.emplace(network::generate_password()) + '\n');
   else
     warnings_.push_back(path + " does not exist, so user " + out.name
@@ -100,7 +114,8 @@ core::user user_secrets::complete(const described_user& x,
   auto known_errors = errors_.lines.size();
   if (!x.password_file.value.empty())
     take_password(x.password_file, result);
-  else if (!x.has_password.value_or(true))
+  else if (!x.has_password.value_or(has_usable_password(result)
+                                    || x.access_key_file.value.empty()))
     result.passwords.clear();
   else if (x.has_password && result.passwords.empty())
     errors_.add(x.line,

@@ -23,6 +23,13 @@ std::string add_command_for(const std::string& port, const std::string& name) {
          + "'";
 }
 
+std::string keyspace_of_port(const port_keyspaces& served,
+                             const std::string& port) {
+  if (auto n = database_of_port(port))
+    return *n < served.databases.size() ? served.databases[*n] : "";
+  return port == "memcached" ? served.memcached : served.dynamodb;
+}
+
 } // namespace
 
 std::optional<uint32_t> database_of_port(std::string_view port) {
@@ -103,7 +110,14 @@ std::string shared_keyspace_warning(const port_keyspaces& served) {
            + ", so a flush on one port deletes the data of both; separate them "
              "with 'covey keyspace add NAME --serves PORT'";
   };
-  for (const auto& name : served.databases)
+  const auto& all = served.databases;
+  for (auto x = all.begin(); x != all.end(); ++x)
+    if (auto first = std::find(all.begin(), x, *x); first != x)
+      return warning(port_of_database(static_cast<size_t>(first - all.begin()))
+                       + " and "
+                       + port_of_database(static_cast<size_t>(x - all.begin())),
+                     *x);
+  for (const auto& name : all)
     if (name == served.memcached || name == served.dynamodb)
       return warning(name == served.memcached ? "Redis and Memcached"
                                               : "Redis and DynamoDB",
@@ -132,6 +146,15 @@ port_verdict judge_ports(const epoch& from, const epoch& to,
     else if (result.refusal.empty())
       result.refusal = "the change would stop a port: " + x.text;
   }
+  for (const auto& old : from.keyspaces)
+    if (const auto* next = to.find_keyspace(old.name);
+        next != nullptr && !old.serves.empty() && old.serves != next->serves)
+      result.warnings.push_back(
+        "keyspace " + old.name
+        + (keyspace_of_port(after, old.serves) == old.name
+             ? " still serves " + old.serves
+                 + ", because the node's settings or preset name it"
+             : " keeps its data, but no longer serves " + old.serves));
   if (auto shared = shared_keyspace_warning(after);
       !shared.empty() && shared != shared_keyspace_warning(before))
     result.warnings.push_back(std::move(shared));

@@ -89,6 +89,7 @@ class DescriptionTest(PresetCase):
             (REJECTED, "[keyspaces.x]\nreplication = 3", "line 5: keyspace x"),
             (REJECTED, '[keyspaces.db2]\npolicy = "lww"', "line 5: keyspace db2 has policy"),
             (REJECTED, "[keyspaces.dynamodb]\nttl-s = 5", "line 5: keyspace dynamodb must"),
+            (REJECTED, '[keyspaces.db2]\nserves = "redis:0"', "redis:0 and redis:2 ports share"),
             (REJECTED, "[users.b]\npassword = true", "line 5: user b has no password"),
             (REJECTED, "[access]\nenabled = true", "line 6: access control needs"),
             (REJECTED, 'role = "admin"\n[access]\nenabled = true', "line 7: the user of this"),
@@ -112,6 +113,11 @@ class DescriptionTest(PresetCase):
         self.assertIn("[keyspaces.old]", self.describe())
         self.done(self.cluster.apply(described, "--prune", "--delete-data"))
         self.assertEqual(self.describe(), described)
+        typo = ADMIN + SHOP.replace("shop=", "shpo=") + "[keyspaces.memcached]\nttl-s = 0\n"
+        kept = self.cluster.apply(typo, "--prune")
+        self.done(kept)
+        self.assertRegex(kept.err, "serve a port: .*db2")
+        self.assertIn("keyspace shpo, which does not exist", kept.err)
         pruned = self.done(self.cluster.apply(ADMIN, "--prune"))
         self.assertEqual(pruned, b"user shop.eu is removed\napplied\n")
 
@@ -156,8 +162,14 @@ class DescriptionTest(PresetCase):
         self.assertIn("had no --secrets-key-file: shop.eu", restored.err)
         self.assertIn("enabled = true", self.describe())
         self.assertIn("WRONGPASS", self.log_in(password))
-        self.done(new.covey("apply", old.home / "cluster.conf"))
+        self.done(new.apply(ADMIN + SHOP))
+        self.assertEqual(self.log_in((new.home / "shop.password").read_text().strip()), "+OK")
+        with_key = "restore", backups, "--continue", "--secrets-key-file", key
+        self.assertIn("differ from the backup's: shop.eu", new.covey(*with_key).err)
+        self.done(new.covey(*with_key, "--with-description"))
         self.assertEqual((self.describe(), self.log_in(password)), (described, "+OK"))
+        self.done(new.apply('[keyspaces.live]\npolicy = "linearizable"\nserves = "redis:0"\n'))
+        self.assertIn("continues to serve redis:0", new.covey(*with_key).err)
 
 
 if __name__ == "__main__":
