@@ -14,7 +14,7 @@ std::string audit_log::line_for(const audit_entry& x, uint64_t date_us) {
   uint64_t suppressed = 0;
   if (x.what != kind::admin) {
     std::lock_guard<std::mutex> guard{mutex_};
-    auto& count = counts_.at(index);
+    auto& count = (x.user.empty() ? anonymous_counts_ : counts_).at(index);
     if (auto second = date_us / 1'000'000; count.second != second)
       count = {second, 0, count.suppressed};
     if (++count.written

@@ -34,7 +34,10 @@ private:
   std::string node_;
   std::mutex mutex_;
   /// By kind.
+  /// By kind. Clients without a user have their own limits, so that they cannot
+  /// hide the lines of users.
   std::array<line_count, 4> counts_;
+  std::array<line_count, 4> anonymous_counts_;
 };
 
 } // namespace covey::runtime

@@ -1,6 +1,7 @@
 #include "covey/actors/access/authenticator.hpp"
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/base/text.hpp"
 
 #include <utility>
 
@@ -19,13 +20,17 @@ uint64_t authenticator_state::now_ms() const {
 
 void authenticator_state::log_failure(const login_attempt& x,
                                       core::login_outcome outcome) {
-  record_audit(*node_, {audit_entry::kind::failed_login, x.port, x.user,
+  // Memcached's text login is a `set`, so the name may be part of a value.
+  auto is_hidden = core::lower(x.port) == "memcached"
+                   && node_->cluster.callers.policy()->find(x.user) == nullptr;
+  auto user = is_hidden ? std::string{} : x.user;
+  record_audit(*node_, {audit_entry::kind::failed_login, x.port, user,
                         x.address, to_string(outcome)});
   if (!log_lines_.allows({}, now_ms()))
     return;
   log_lines_.charge({}, now_ms());
   node_->log->warn(
-    "access: failed login of user {:?} from {} on the {} port: {}", x.user,
+    "access: failed login of user {:?} from {} on the {} port: {}", user,
     x.address, x.port, to_string(outcome));
 }
 

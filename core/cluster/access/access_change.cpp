@@ -137,6 +137,8 @@ std::string difference(const access_policy& from, const access_policy& to) {
     else if (!x.passwords.empty()
              && !old->has_password(x.passwords.front().salt))
       add("user " + x.name + " has a new password");
+    else if (encode_policy({false, {x}}) != encode_policy({false, {*old}}))
+      add("user " + x.name + " has a new secret");
   }
   if (from.enforced != to.enforced)
     add(to.enforced ? "access control is on" : "access control is off");

@@ -48,6 +48,7 @@ class AuditTest(PresetCase):
         redis.run(["AUTH", b'x"\n\xff{', "guess"])
         redis.run_pipeline([["AUTH", "app", self.password], ["FLUSHDB"], ["FLUSHALL"]])
         self.connect_memcached().text("get a")
+        self.connect_memcached().set("session", "private value")
         cache = self.connect_memcached()
         cache.binary(memcached.packet(SASL_AUTH, b"PLAIN", f"\0app\0{self.password}".encode()))
         cache.binary(memcached.packet(FLUSH))
@@ -81,7 +82,8 @@ class AuditTest(PresetCase):
             found = [x for x in lines if (x["port"], x["event"], x["user"]) == expected[:3]]
             self.assertTrue(any(expected[3] in x["text"] for x in found), (expected, found))
             self.assertEqual({(x["node"], x["address"]) for x in found}, {("n1", "127.0.0.1")})
-        self.assertNotIn(self.password, self.file.read_text())
+        for secret in self.password, "private":
+            self.assertNotIn(secret, self.file.read_text() + self.cluster["n1"].log_text())
         for line in json_lines(self.cluster["n1"].log_text()):
             self.assertEqual(list(line), ["time", "level", "message"])
 
