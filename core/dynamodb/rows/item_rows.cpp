@@ -261,6 +261,8 @@ void write_stored_item(leader_call& call) {
   auto is_applied
     = outcome.what == write_outcome::kind::done && mode != write_mode::dry_run;
   if ((flags & table_is_full) != 0 && is_applied && change.next.exists()
+      && change.next.stored().attributes.size()
+           >= change.old.stored().attributes.size()
       && change.old.stored().attributes != change.next.stored().attributes)
     return call.db.fail(operation_status::over_quota,
                         std::string{over_quota_text});

@@ -70,6 +70,7 @@ class TablesTest(DynamoDBCase):
         self.wait_for_usage("Small", keys=3, over_quota=True)
         self.assertEqual(self.put("Small", 3), "ItemCollectionSizeLimitExceededException")
         self.assertIsNone(self.put("Large", 3))
+        self.assertIsNone(self.put("Small", 0, 379_000))
         self.assertRegex(self.covey("keyspace", "list"), r"dynamodb/Small +~?3 .* full")
         self.wait_for_page("metrics", 'covey_table_keys{keyspace="dynamodb",table="Small"} 3\n')
         self.wait_for_page("metrics", 'table="Small",quota="size"} 1\n')
