@@ -312,9 +312,9 @@ std::string known_mistake(size_t position, std::string_view text) {
                : value.find_first_not_of("0123456789", digits);
   if (end != std::string_view::npos && end > digits
       && std::isalpha(static_cast<unsigned char>(value[end])) != 0)
-    return line_of(begin, text) + "remove the unit and write "
-           + std::string{value.substr(digits, end - digits)}
-           + "; the setting's name gives the unit";
+    return line_of(begin, text)
+           + "remove the unit, and convert the number to the unit in the "
+             "setting's name";
   // A list that goes on into another entry was not ended.
   auto list = text.substr(0, begin).rfind('[');
   if (list != std::string_view::npos

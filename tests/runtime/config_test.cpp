@@ -207,8 +207,8 @@ CAF_TEST(a file that is not in the syntax is refused by line) {
   CAF_CHECK_EQUAL(problems("[storage\nport = 1\n"),
                   "line 4: the section header is missing its closing ']'\n");
   CAF_CHECK_EQUAL(problems("port = 64MB\n"),
-                  "line 4: remove the unit and write 64; the setting's name "
-                  "gives the unit\n");
+                  "line 4: remove the unit, and convert the number to the unit "
+                  "in the setting's name\n");
   CAF_CHECK_EQUAL(
     problems("rack = \xe2\x80\x9cr1\xe2\x80\x9d\n"),
     "line 4: found a curly quotation mark; use straight double quotes: \"\n");
