@@ -168,7 +168,7 @@ class ConsoleTest(ProcessTest):
         self.assertIn("has not recorded it", self.back_up("tenant", "without-right"))
         self.assertEqual(self.back_up("archivist", "part", "--keyspace", "shop"), "")
         self.assertEqual(self.last_backup("n3"), 0)
-        self.assertEqual(self.back_up("archivist", "all"), "")
+        self.assertRegex(self.back_up("archivist", "all"), "^.*the users are left out.*$")
         self.backup_time = self.last_backup("n3")
         self.assertGreater(self.backup_time, 0)
         self.wait_for("overview", ".tile", "Last backup", "ago", "2 keys")

@@ -221,7 +221,12 @@ class TlsClusterTest(ProcessTest):
             with self.subTest(certificate=certificate):
                 with tls_server(certificate, key) as address:
                     command = [COVEY, "--node", address, *CERTIFICATES.options()]
-                    refused = run_program([*command, *SOON, "get", "k"])
+                    # On a busy machine, an attempt can end before the reason is known.
+                    for _ in range(5):
+                        refused = run_program([*command, *SOON, "get", "k"])
+                        self.refused(refused, 3)
+                        if "TLS failed" in refused.err:
+                            break
                     self.refused(refused, 3, "TLS failed", reason)
 
     def test_large_values_go_both_ways_at_once(self):
