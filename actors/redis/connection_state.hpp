@@ -46,7 +46,7 @@ struct connection_state : connection_flags,
   size_t queued_database = 0;
   /// The keyspace that was selected for all of its subscriptions, or
   /// core::all_keyspaces if there were several.
-  std::string_view subscribed_keyspace;
+  std::string subscribed_keyspace;
   /// By redis_host::now_us: the connection's start, and its last command's.
   uint64_t opened_us = 0;
   uint64_t active_us = 0;
