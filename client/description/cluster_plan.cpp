@@ -144,8 +144,8 @@ std::string cluster_plan::set_keyspace(const std::string& name,
     auto differs
       = value != old && (!current || value != option.value_in(*current));
     if (current && differs && !option.rules.why_fixed.empty())
-      return "keyspace " + name + " has " + option.key + ' ' + old + ", and "
-             + option.rules.why_fixed;
+      return ("keyspace " + name + " has " + option.key + ' ').append(old)
+             + ", and " + option.rules.why_fixed;
     // A given value also keeps another option from implying a different one.
     if (differs || !current || option.key == "splits")
       set_option(request, option, value);

@@ -224,9 +224,9 @@ CAF_TEST(a file that is not in the syntax is refused by line) {
   CAF_CHECK_EQUAL(
     problems(std::string(1, '\0')),
     "contains a NUL byte; check that it is a configuration file\n");
-  CAF_CHECK_EQUAL(parse_config_text("\xef\xbb\xbf[node]\nport = 1\n").error,
-                  "");
-  CAF_CHECK_EQUAL(parse_config_text("\xff\xfe[").error,
+  CAF_CHECK_EQUAL(
+    covey::ini::parse_config_text("\xef\xbb\xbf[node]\nport = 1\n").error, "");
+  CAF_CHECK_EQUAL(covey::ini::parse_config_text("\xff\xfe[").error,
                   "is in UTF-16 (\"Unicode\"): save it as UTF-8");
   config_file early{"port = 1\n" + std::string{minimal}};
   CAF_CHECK_EQUAL(first_problem(early.parse()),
