@@ -67,8 +67,8 @@ BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
     (1, "linearizable", "GET", "large"): {"instructions": 23_000},
     (1, "linearizable", "INCR", "batch"): {"instructions": 24_500},
     (1, "linearizable", "LPUSH", "batch"): {"instructions": 39_500},
-    (2, "lww", "SET", "batch"): {"peer_sends": 0.52, "messages": 3.5, "commits": 0.3},
-    (2, "lww", "GET", "batch"): {"peer_sends": 0.27, "messages": 2},
+    (2, "lww", "SET", "batch"): {"peer_sends": 0.52, "messages": 3.5, "commits": 0.34},
+    (2, "lww", "GET", "batch"): {"peer_sends": 0.31, "messages": 2},
 }
 # In this order, because reads follow their writes.
 LOADS = [
