@@ -72,6 +72,9 @@ CAF_TEST(every setting has a variable of its own) {
       c = c == '.' || c == '-' ? '_' : static_cast<char>(std::toupper(c));
     auto found = read_environment({variable + "=1"});
     CAF_REQUIRE_EQUAL(found.settings.size(), 1u);
+    // These variables keep the meaning that they had in 0.4.0.
+    if (k.key.rfind("table-max-", 0) == 0)
+      name = "keyspaces.my_db_table." + k.key.substr(k.key.find('-') + 1);
     CAF_CHECK_EQUAL(found.settings[0].name, name);
   }
 }

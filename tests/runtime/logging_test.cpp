@@ -82,11 +82,12 @@ CAF_TEST(a flood of refusals is counted and hides no other audit entry) {
   using kind = covey::audit_entry::kind;
   audit_log log{"n1"};
   for (uint64_t i = 0; i < audit_log::max_failures_per_s + 7; ++i) {
-    CAF_CHECK_EQUAL(log.line_for({kind::refusal}, i).empty(),
+    CAF_CHECK_EQUAL(log.line_for({kind::refusal, "Redis", "b"}, i).empty(),
                     i >= audit_log::max_failures_per_s);
     CAF_CHECK(!log.line_for({kind::admin}, i).empty());
   }
   CAF_CHECK(!log.line_for({kind::failed_login}, 999'999).empty());
+  CAF_CHECK(!log.line_for({kind::refusal}, 999'999).empty());
   CAF_CHECK_EQUAL(
     log.line_for({kind::refusal, "Redis", "a\n", "::1", "why"}, 1'002'000),
     R"({"time":"1970-01-01T00:00:01.002Z","node":"n1","event":"refusal",)"
