@@ -123,6 +123,7 @@ int run_phase(const phase& x, const std::string& directory, int out) {
     COVEY_CHECK(::write(out, &sequence, sizeof(sequence)) == sizeof(sequence));
   }
   // Replaced files must go without a restart.
+  session->release_files();
   while (engine.has_sorted_runs()
          && !find_orphans(*session, 1, directory).empty())
     pause_briefly();
