@@ -103,7 +103,8 @@ void warn_of_settings(const node_config& config, const core::epoch& epoch) {
   if (epoch.members.size() == 1 && config.cluster.members.size() > 1)
     lines.emplace_back("several members are configured, but the data directory "
                        "belongs to a cluster of this node alone; to join the "
-                       "others, start with an empty data directory");
+                       "others, save its data with 'covey backup', keep this "
+                       "directory, and start with a new one");
   auto ports = configured_ports(config);
   for (auto& x : core::port_problems(epoch, ports))
     lines.push_back(std::move(x.text));

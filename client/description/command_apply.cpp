@@ -134,8 +134,9 @@ private:
     if (x.members.size() == 1 && opts_.nodes.size() > 1)
       print_warning("apply",
                     "several nodes are listed, but " + x.members.front().name
-                      + " is the only member of its cluster; start the others "
-                        "with --join and an empty data directory");
+                      + " is the only member of its cluster; save the data of "
+                        "the others with 'covey backup', keep their data "
+                        "directories, and start them with --join and new ones");
     auto single = std::find_if(x.keyspaces.begin(), x.keyspaces.end(),
                                [](const auto& ks) {
                                  return !ks.removed && !ks.is_cache()
