@@ -58,6 +58,8 @@ if(NOT COVEY_CLIENT_ONLY)
   find_package(CLI11 REQUIRED)
   find_package(nlohmann_json REQUIRED)
   find_package(ZLIB REQUIRED)
+  find_package(CURL REQUIRED)
+  find_package(pugixml REQUIRED)
   find_path(WIREDTIGER_INCLUDE_DIR wiredtiger.h REQUIRED)
   find_library(WIREDTIGER wiredtiger REQUIRED)
   find_library(MIMALLOC mimalloc REQUIRED)
@@ -116,7 +118,7 @@ string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/"
   "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
-  "client/(backup|command|description|dynamodb|import|migration)/" "messages/ini/"
+  "client/(archive|backup|command|description|dynamodb|import|migration)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/)"
   "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning)")
@@ -311,8 +313,11 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   file(GLOB sources CONFIGURE_DEPENDS client/dynamodb/*.cpp)
   covey_library(table_import ${sources}
                 LINKS covey_command covey_dynamodb nlohmann_json::nlohmann_json)
+  # Likewise, and only this program needs libcurl.
+  file(GLOB sources CONFIGURE_DEPENDS client/archive/*.cpp)
+  covey_library(archive ${sources} LINKS covey_command covey_dynamodb CURL::libcurl pugixml::pugixml)
   add_executable(covey client/command/main.cpp)
-  target_link_libraries(covey PRIVATE covey_command covey_table_import covey_options)
+  target_link_libraries(covey PRIVATE covey_archive covey_command covey_table_import covey_options)
 endif()
 
 if(PROJECT_IS_TOP_LEVEL AND NOT COVEY_CLIENT_ONLY)

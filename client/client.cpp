@@ -184,6 +184,7 @@ void client::restore(std::string key, std::string record, bool revives,
   request.set_restored_keyspace(std::move(*request.mutable_keyspace()));
   request.clear_keyspace();
   request.set_revives(revives);
+  request.set_standby(options.standby);
   request.set_value(std::move(record));
   impl_->write(std::move(request), options, std::move(done));
 }

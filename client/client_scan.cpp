@@ -118,6 +118,8 @@ void client::scan(const scan_cursor& from, const scan_options& options,
   request.set_snapshot(options.snapshot);
   request.set_in_parts(options.collections != large_collections::whole);
   request.set_element_cursor(from.element_cursor);
+  for (const auto& key : options.only_keys)
+    request.add_only_keys(key);
   impl_->submit(std::move(request), options.request,
                 [from, options, done = std::move(done)](outcome& o) {
                   done(to_page(o, from, options));
@@ -170,6 +172,10 @@ result client::release_snapshot(uint64_t snapshot, uint16_t slot,
 keyspace_snapshot::keyspace_snapshot(client& kv, request_options options)
   : kv_(kv), options_(std::move(options)), id_(kv.new_request_id().high | 1) {}
 
+keyspace_snapshot::keyspace_snapshot(client& kv, request_options options,
+                                     uint64_t id)
+  : kv_(kv), options_(std::move(options)), id_(id), may_be_pinned_(true) {}
+
 keyspace_snapshot::~keyspace_snapshot() {
   release();
 }
@@ -207,6 +213,7 @@ result client::restore_part(std::string key, std::string record,
   request.set_key(std::move(key));
   request.set_value(std::move(record));
   request.set_is_part(true);
+  request.set_standby(options.standby);
   waiter<result> w;
   impl_->write(std::move(request), options, w.done());
   return w.wait();

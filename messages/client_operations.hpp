@@ -64,6 +64,7 @@ struct client_scan : page_read {
   uint64_t element_cursor = 0;
   /// Set: reads keys in their order, as in wire::KeyRange.
   std::shared_ptr<const scan_range> range{};
+  std::shared_ptr<const std::vector<std::string>> only_keys{};
 };
 
 /// Reads the change feed, and only that of the operation's key if it has one.
@@ -133,6 +134,8 @@ struct client_restore : client_write {
   bool revives = false;
   /// The record holds some of the elements of a hash or set.
   bool is_part = false;
+  /// As in wire::PutRequest.
+  uint32_t standby = 0;
 };
 
 /// Runs a transaction on a linearizable keyspace. The operation's key is its

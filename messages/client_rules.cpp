@@ -47,7 +47,7 @@ std::string refusal(const caller& by, cluster_role needed) {
 std::string refusal(const caller& by, const wire::StatusRequest& in) {
   // The record silences an alert, so only a user who could have made the
   // backup may send it.
-  if (in.has_completed_backup())
+  if (in.has_completed_backup() && in.completed_backup().cluster_id() == 0)
     return refusal(by, keyspace_right::read, core::all_keyspaces);
   return refusal(by, in.basic() && !in.clients() ? cluster_role::none
                                                  : cluster_role::monitor);

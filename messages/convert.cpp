@@ -180,6 +180,7 @@ wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
   if (const auto* restore = op.find<client_restore>()) {
     out.set_restored_keyspace(ks.name);
     out.set_revives(restore->revives);
+    out.set_standby(restore->standby);
   } else if (const auto* mutate = op.find<client_mutate>()) {
     out.set_updated_keyspace(ks.name);
     out.set_context(mutate->context);
@@ -230,6 +231,7 @@ client_write& from_wire(wire::PutRequest& in, client_op& out) {
     restore.record = std::move(payload);
     restore.revives = in.revives();
     restore.is_part = in.is_part();
+    restore.standby = in.standby();
     in.set_keyspace(std::move(*in.mutable_restored_keyspace()));
   } else if (!in.updated_keyspace().empty()) {
     auto& mutate = out.emplace<client_mutate>();

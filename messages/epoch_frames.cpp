@@ -146,7 +146,8 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
     return std::nullopt;
   // The gateway says when.
   if (in.empty() || in.remove())
-    return core::empty_keyspace{asked.name, 0, in.remove(), in.force()};
+    return core::empty_keyspace{asked.name, 0, in.remove(), in.force(),
+                                in.standby()};
   asked.together = in.together();
   if (in.alter())
     return asked;

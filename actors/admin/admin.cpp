@@ -219,8 +219,14 @@ admin_state::record_backup(const wire::StatusRequest& in) {
     finish(false);
     return to;
   }
-  audit(*node_, *sender_,
-        fmt::format("backup completed by {}", sender_->describe()));
+  // An archiver reports every few seconds.
+  if (const auto& x = in.completed_backup();
+      x.points().deadline_ms() == 0 && x.cluster_id() == 0)
+    audit(*node_, *sender_,
+          fmt::format("{} by {}",
+                      x.has_points() ? "continuous backup ended"
+                                     : "backup completed",
+                      sender_->describe()));
   self_
     ->request(surveyor_, backup_record_timeout,
               completed_backup{in.completed_backup()})

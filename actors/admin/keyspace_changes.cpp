@@ -122,7 +122,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       effect = keyspace_effect::empties;
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
     if (existing != nullptr && existing->is_linearizable()
-        && (altered->read_only || altered->default_ttl_s
+        && (altered->read_only || altered->standby || altered->default_ttl_s
             || !altered->feed.empty() || altered->splits.what
             || altered->splits.transactions.has_value())) {
       effect = keyspace_effect::changes_admission;
@@ -147,7 +147,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   if (!error.empty())
     return {epoch_failure(errc::change_refused, error)};
   // After the reply, a client can use the port on any node.
-  if (in.has_serves() && effect == keyspace_effect::none)
+  if ((in.has_serves() || in.has_standby()) && effect == keyspace_effect::none)
     effect = keyspace_effect::changes_admission;
   auto needs = core::feature{core::format_of(*draft.next)};
   if (error = why_unsupported(needs, cluster); !error.empty())

@@ -265,6 +265,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   out.set_epoch_number(epoch.id.number);
   out.set_run(node.run);
   out.set_clock_us(node.date_us());
+  out.set_cluster_id(node.worker.peak(&node_counters::cluster_id));
   report_members(cluster, out);
   report_keyspaces(epoch, cluster.node.cluster.meters, out);
   report_partitions(cluster, out);

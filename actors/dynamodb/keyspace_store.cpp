@@ -1,5 +1,6 @@
 #include "covey/actors/dynamodb/keyspace_store.hpp"
 
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/dynamodb/rows/procedure.hpp"
 
@@ -89,7 +90,7 @@ const core::keyspace* keyspace_store::usable_keyspace() const {
   const auto* ks = client_.keyspace();
   // Only a linearizable keyspace can be ordered.
   return ks != nullptr && !ks->removed && ks->layout.is_ordered
-             && ks->default_ttl_s == 0
+             && ks->default_ttl_s == 0 && ks->standby == 0
            ? ks
            : nullptr;
 }
@@ -103,6 +104,8 @@ std::string keyspace_store::why_unusable() const {
   if (ks == nullptr || ks->removed)
     return "keyspace " + name_ + " does not exist; create it with "
            + add_command(name_);
+  if (ks->standby != 0)
+    return core::standby_refusal(*ks);
   if (ks->layout.is_ordered)
     return "keyspace " + name_
            + " has a default TTL, which would delete tables; remove it with "

@@ -66,6 +66,12 @@ public:
   bool has_encrypted_disks() const override {
     return has_encrypted_disks_;
   }
+  core::dynamodb::archive_state archive() const override {
+    return archive_ ? archive_() : core::dynamodb::archive_state{};
+  }
+  void set_archive(std::function<core::dynamodb::archive_state()> x) {
+    archive_ = std::move(x);
+  }
   void set_encrypted_disks(bool x) {
     has_encrypted_disks_ = x;
   }
@@ -83,6 +89,7 @@ private:
   keyspace_client client_;
   std::function<uint64_t()> now_us_;
   std::shared_ptr<change_counters> changes_;
+  std::function<core::dynamodb::archive_state()> archive_;
   bool is_upgraded_ = false;
   bool has_encrypted_disks_ = false;
 };

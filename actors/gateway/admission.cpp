@@ -1,6 +1,7 @@
 #include "covey/actors/gateway/admission.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/leaderless/mergeable/merge_form.hpp"
 #include "covey/core/leaderless/records/record.hpp"
@@ -206,6 +207,12 @@ errc admission::validate(client_op& op, const core::placed_keyspace& ks,
   op.keyspace = ks.id;
   if (auto code = check_sizes(op, ks, text); code != errc::none)
     return code;
+  const auto* restore = op.find<client_restore>();
+  if (auto token = restore != nullptr ? restore->standby : 0;
+      token != ks.standby) {
+    text = core::standby_refusal(ks, token);
+    return token == 0 ? errc::unavailable : errc::read_only;
+  }
   if (const auto* feed = op.find<client_feed_read>())
     if (text = feed_refusal(feed->what, ks); !text.empty())
       return errc::bad_message;

@@ -97,6 +97,13 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
     } else if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count) {
       scan.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
     }
+    // A page may ignore the list, so an oversized one is no error.
+    constexpr int max_listed_keys = 1024;
+    if (const auto& keys = in.only_keys();
+        !keys.empty() && keys.size() <= max_listed_keys && in.snapshot() != 0
+        && in.ByteSizeLong() <= max_page_bytes && !in.range().reverse())
+      scan.only_keys = std::make_shared<const std::vector<std::string>>(
+        keys.begin(), keys.end());
     out.body = std::move(scan);
   }
   decode_read(in, out);

@@ -1,5 +1,6 @@
 #include "covey/actors/linearizable/client_translation.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/operation_slot.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
@@ -53,9 +54,15 @@ restore_operation(const client_op& op, uint64_t date_ms) {
               core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
                                       x.id.counter)};
   }
+  auto standby = op.as<client_restore>().standby;
   // Without a live value, the restore succeeds and has nothing to do.
-  if (!result)
+  if (!result && standby == 0)
     return client_answer{};
+  auto deletes = !result;
+  if (deletes)
+    result.emplace().key = op.key.str();
+  if (standby != 0)
+    result->standby = {standby, deletes};
   return std::move(*result);
 }
 
@@ -76,6 +83,8 @@ page_operation(const client_op& op, const core::keyspace& ks) {
     scan.slot,         scan.last_slot, op.key.str(),
     scan.prefix.str(), scan.max_bytes, op.latest_only,
     scan.snapshot,     scan.in_parts,  scan.element_cursor};
+  if (scan.only_keys)
+    page.only_keys = *scan.only_keys;
   if (!scan.range && !ks.layout.is_ordered)
     return page;
   if (!scan.range && scan.slot != 0) {
@@ -340,6 +349,10 @@ std::optional<client_answer> translate_native(client_op& op,
     result.request.writes = transact->body.writes();
   }
   result.request.may_be_stale = is_eventual_read(op);
+  if (auto* scan = op.find<client_scan>();
+      scan != nullptr && scan->only_keys
+      && !support_of(core::feature::release_0_5, node).by_majority())
+    scan->only_keys.reset();
   // A restore drops what has expired; other writes start a time to live.
   auto date_us = op.is<client_restore>() ? node.expired_us()
                  : op.is<value_write>()  ? ttl_start_us(node)
@@ -348,8 +361,9 @@ std::optional<client_answer> translate_native(client_op& op,
     = operation_of(op, ks, date_us / 1000, *node.procedures, result.form);
   if (auto* error = std::get_if<client_answer>(&operation))
     return std::move(*error);
-  // Repeating a restore is harmless, so its id need not be remembered.
-  if (result.request.writes && !op.is<client_restore>())
+  // Repeating a restore is harmless, unless it replaces a key of a standby.
+  if (result.request.writes
+      && (!op.is<client_restore>() || op.as<client_restore>().standby != 0))
     result.request.item.request = op.as<client_write>().request;
   if (const auto* pin = op.find<client_pin>()) {
     result.request.writes = true;

@@ -67,6 +67,7 @@ void take_runnable(std::vector<received_batch>& queue,
 void apply_settings(const core::partition_settings& settings,
                     core::execution_context& context) {
   context.read_only = settings.is_read_only;
+  context.standby = settings.standby;
   context.default_ttl_ms = settings.default_ttl_s * 1000;
   context.feed = settings.feed;
   context.split = settings.split;

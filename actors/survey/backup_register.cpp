@@ -14,6 +14,7 @@ constexpr const char* backup_row = "last-backup";
 constexpr auto backup_row_timeout = std::chrono::seconds{3};
 constexpr uint64_t backup_row_retry_ms = 10'000;
 constexpr size_t max_backup_id_bytes = 64;
+constexpr size_t max_backup_problem_bytes = 1000;
 
 } // namespace
 
@@ -23,23 +24,41 @@ backup_register::backup_register(const peer_surveyors& peers,
 
 void backup_register::record(wire::BackupRecord x,
                              const std::function<void(bool)>& done) {
+  if (x.cluster_id() != 0) {
+    x = last_;
+    if (x.cluster_id() == 0)
+      x.set_cluster_id(node_->date_us());
+    adopt(x);
+    return save(done);
+  }
   x.DiscardUnknownFields();
+  x.set_cluster_id(last_.cluster_id());
   x.set_id(x.id().substr(0, max_backup_id_bytes));
   x.set_completed_us(node_->date_us());
-  x.set_version(std::max(x.completed_us(), last_.version() + 1));
+  auto points = x.has_points() ? x.points() : last_.points();
+  points.set_problem(points.problem().substr(0, max_backup_problem_bytes));
+  if (x.has_points())
+    x = last_;
+  *x.mutable_points() = points;
+  x.set_version(std::max(node_->date_us(), last_.version() + 1));
   adopt(x);
   save(done);
 }
 
 void backup_register::merge(const wire::BackupRecord& x) {
-  if (x.version() <= last_.version())
+  auto has_older_id
+    = x.cluster_id() != 0
+      && (last_.cluster_id() == 0 || x.cluster_id() < last_.cluster_id());
+  if (x.version() <= last_.version() && !has_older_id)
     return;
-  adopt(x);
+  auto next = x.version() > last_.version() ? x : last_;
+  next.set_cluster_id((has_older_id ? x : last_).cluster_id());
+  adopt(next);
   save([](bool) {});
 }
 
 void backup_register::send_to(core::member_index peer) const {
-  if (last_.version() != 0)
+  if (last_.version() != 0 || last_.cluster_id() != 0)
     peers_.send(peer, frame_kind::last_backup, last_.SerializeAsString());
 }
 
@@ -55,7 +74,14 @@ void backup_register::tick(uint64_t now_ms) {
 
 void backup_register::adopt(const wire::BackupRecord& x) {
   last_ = x;
-  node_->worker.counters.last_backup_s = x.completed_us() / 1'000'000;
+  auto& out = node_->worker.counters;
+  const auto& points = x.points();
+  out.last_backup_s
+    = std::max(x.completed_us() / 1'000'000, points.newest_ms() / 1000);
+  out.cluster_id = x.cluster_id();
+  out.oldest_point_s = (points.oldest_ms() + 999) / 1000;
+  out.newest_point_s = points.newest_ms() / 1000;
+  out.point_deadline_s = points.deadline_ms() / 1000;
   peers_.broadcast(frame_kind::last_backup, x.SerializeAsString());
 }
 

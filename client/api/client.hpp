@@ -85,6 +85,8 @@ struct request_options {
   /// Puts only: the expiry time in milliseconds since 1970, which takes
   /// precedence over `time_to_live`. Nodes older than 0.4.0 ignore it.
   uint64_t expires_at_ms = 0;
+  /// Restores only: the keyspace's option `standby`.
+  uint32_t standby = 0;
 };
 
 struct result {
@@ -197,6 +199,10 @@ struct scan_options {
   /// one and a prefix that contains a hash tag. A page shows one instant of one
   /// partition, and may be empty.
   std::optional<key_range> range{};
+  /// With `snapshot`, for `client::scan`: up to 1,024 keys after the cursor, in
+  /// the order of the scan. The page may leave out all other keys, and then
+  /// ends at the last of these at the latest.
+  std::vector<std::string> only_keys{};
 };
 
 struct scan_entry {

@@ -48,6 +48,9 @@ class keyspace_snapshot {
 public:
   /// `options` name the keyspace. Nothing is sent before `take`.
   keyspace_snapshot(client& kv, request_options options);
+  /// With a chosen ID, such as that of a killed process, whose snapshot this
+  /// object then releases.
+  keyspace_snapshot(client& kv, request_options options, uint64_t id);
   /// Calls `release`, and so may wait for the options' timeout.
   ~keyspace_snapshot();
   keyspace_snapshot(const keyspace_snapshot&) = delete;

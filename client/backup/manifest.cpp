@@ -1,17 +1,14 @@
 #include "covey/client/backup/manifest.hpp"
 
 #include "covey/client/import/json_lines.hpp"
+#include "covey/core/base/base64.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 
 namespace covey::client {
 
@@ -24,14 +21,71 @@ using nlohmann::ordered_json;
 constexpr uint32_t typed_manifest_format = 2;
 /// With ordered keyspaces, whose rows all have slot 0.
 constexpr uint32_t ordered_manifest_format = 3;
-constexpr uint32_t newest_manifest_format = ordered_manifest_format;
-constexpr auto manifest_name = "manifest.json";
+/// With any number of files, whose ranges are listed.
+constexpr uint32_t ranged_manifest_format = 4;
+constexpr uint32_t newest_manifest_format = ranged_manifest_format;
 
-ordered_json to_json(const backup_keyspace& x) {
+core::key_span places_of_part(size_t index) {
+  auto first = static_cast<uint32_t>(index) * slots_of_part;
+  return {place_of(first), place_of(first + slots_of_part)};
+}
+
+bool has_fixed_parts(const backup_keyspace& x) {
+  size_t index = 0;
+  return x.parts.size() == parts_of_keyspace
+         && std::all_of(x.parts.begin(), x.parts.end(),
+                        [&index](const auto& part) {
+                          auto fixed = places_of_part(index++);
+                          return part.key.empty()
+                                 && (part.rows == 0
+                                     || (part.places.first >= fixed.first
+                                         && part.places.end <= fixed.end));
+                        });
+}
+
+template <class Point, class F>
+void for_each_point_field(Point& x, F f) {
+  f("number", x.number);
+  f("base", x.base);
+  f("base_ms", x.base_ms);
+  f("origin", x.origin);
+  f("origin_ms", x.origin_ms);
+  f("cursor", x.cursor);
+  f("cluster_id", x.cluster_id);
+  f("new_keyspaces", x.new_keyspaces);
+}
+
+backup_part part_of(const nlohmann::json& x, size_t index, bool has_ranges) {
+  backup_part result{x.at("name").get<std::string>(),
+                     x.at("rows").get<uint64_t>(),
+                     x.at("bytes").get<uint64_t>(), places_of_part(index)};
+  if (fs::path{result.file}.has_parent_path())
+    throw std::invalid_argument{
+      "a data file path points outside the backup directory"};
+  if (!has_ranges)
+    return result;
+  auto bytes_of = [&x](const char* name) {
+    if (auto bytes = core::base64_decode(x.at(name).get<std::string>()))
+      return *bytes;
+    throw std::invalid_argument{"a data file has a field that is not Base64"};
+  };
+  result.places = {bytes_of("first"), bytes_of("end")};
+  result.checksum = std::stoull(x.at("checksum").get<std::string>());
+  result.key = bytes_of("key");
+  return result;
+}
+
+ordered_json to_json(const backup_keyspace& x, bool has_ranges) {
   auto files = ordered_json::array();
-  for (const auto& part : x.parts)
+  for (const auto& part : x.parts) {
     files.push_back(
       {{"name", part.file}, {"rows", part.rows}, {"bytes", part.bytes}});
+    if (has_ranges)
+      files.back().update({{"first", core::base64_encode(part.places.first)},
+                           {"end", core::base64_encode(part.places.end)},
+                           {"checksum", std::to_string(part.checksum)},
+                           {"key", core::base64_encode(part.key)}});
+  }
   const auto& s = x.settings;
   ordered_json result{{"name", s.name()},
                       {"replication", s.replication()},
@@ -63,10 +117,11 @@ ordered_json to_json(const backup_keyspace& x) {
                       {"retention_s", s.feed().retention_s()},
                       {"max_mb", s.feed().max_mb()}};
   result.update(options_json<ordered_json>(s));
+  result.erase("standby");
   return result;
 }
 
-backup_keyspace keyspace_of(const nlohmann::json& x) {
+backup_keyspace keyspace_of(const nlohmann::json& x, bool has_ranges) {
   backup_keyspace result;
   auto& s = result.settings;
   s.set_name(x.at("name").get<std::string>());
@@ -102,16 +157,9 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
     throw std::invalid_argument{"keyspace " + s.name()
                                 + " has invalid settings"};
   result.keys = x.at("keys").get<uint64_t>();
-  for (const auto& file : x.at("files")) {
-    result.parts.push_back({file.at("name").get<std::string>(),
-                            file.at("rows").get<uint64_t>(),
-                            file.at("bytes").get<uint64_t>()});
-    // Nothing outside of its folder.
-    if (fs::path{result.parts.back().file}.has_parent_path())
-      throw std::invalid_argument{
-        "a data file path points outside the backup directory"};
-  }
-  if (result.parts.size() != parts_of_keyspace)
+  for (const auto& file : x.at("files"))
+    result.parts.push_back(part_of(file, result.parts.size(), has_ranges));
+  if (!has_ranges && result.parts.size() != parts_of_keyspace)
     throw std::invalid_argument{"the list of data files is incomplete"};
   return result;
 }
@@ -132,8 +180,9 @@ void check_integrity(const nlohmann::json& manifest) {
   }
   // Older releases wrote no checksum, and an operator may have removed it.
   auto rest = manifest;
-  for (const auto* name : {"format", "id", "base", "cluster", "only",
-                           "keyspaces", "description", "secrets"})
+  for (const auto* name :
+       {"format", "id", "base", "cluster", "only", "keyspaces", "description",
+        "secrets", "time_ms", "point"})
     rest.erase(name);
   if (!rest.empty())
     throw std::invalid_argument{"unknown field "
@@ -158,7 +207,21 @@ backup_manifest::find(const std::string& keyspace) const {
   return nullptr;
 }
 
+uint64_t backup_keyspace::bytes() const {
+  uint64_t result = 0;
+  for (const auto& part : parts)
+    result += part.bytes;
+  return result;
+}
+
 uint32_t backup_manifest::format() const {
+  return point.number == 0
+             && std::all_of(keyspaces.begin(), keyspaces.end(), has_fixed_parts)
+           ? std::max(min_format, format_of_settings())
+           : ranged_manifest_format;
+}
+
+uint32_t backup_manifest::format_of_settings() const {
   for (const auto& x : keyspaces)
     if (x.settings.ordered())
       return ordered_manifest_format;
@@ -178,14 +241,21 @@ const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
 
 std::string to_json(const backup_manifest& x) {
   auto keyspaces = ordered_json::array();
+  auto format = x.format();
   for (const auto& ks : x.keyspaces)
-    keyspaces.push_back(to_json(ks));
-  ordered_json result{{"format", x.format()}, {"id", x.id}};
+    keyspaces.push_back(to_json(ks, format >= ranged_manifest_format));
+  ordered_json result{{"format", format}, {"id", x.id}};
   if (!x.base.empty())
     result["base"] = x.base;
   result["cluster"] = x.cluster;
   if (!x.only.empty())
     result["only"] = x.only;
+  result["time_ms"] = x.time_ms;
+  if (x.point.number != 0)
+    for_each_point_field(x.point,
+                         [&result](const char* name, const auto& value) {
+                           result["point"][name] = value;
+                         });
   result["keyspaces"] = std::move(keyspaces);
   if (!x.description.text.empty())
     result["description"] = x.description.text;
@@ -196,87 +266,38 @@ std::string to_json(const backup_manifest& x) {
   return json_text(result, 2) + '\n';
 }
 
-std::optional<backup_manifest> read_manifest(const std::string& folder,
-                                             std::string& why) {
-  auto path = fs::path{folder} / manifest_name;
-  std::ifstream in{path};
-  if (!in) {
-    why = "cannot read '" + path.string() + "': " + std::strerror(errno);
-    return std::nullopt;
-  }
+backup_manifest parse_manifest(const std::string& text,
+                               const std::string& path) {
+  std::string why
+    = "was written by a newer version of covey; upgrade to read it";
   try {
-    auto x = nlohmann::json::parse(in);
-    if (x.at("format").get<uint32_t>() > newest_manifest_format) {
-      why = "'" + path.string()
-            + "' was written by a newer version of covey; upgrade to read it";
-      return std::nullopt;
-    }
-    check_integrity(x);
+    auto x = nlohmann::json::parse(text);
     backup_manifest result;
-    result.id = x.at("id").get<std::string>();
-    result.base = x.value("base", "");
-    result.cluster = x.at("cluster").get<std::string>();
-    result.only = x.value("only", "");
-    result.description = {x.value("description", ""), x.value("secrets", "")};
-    for (const auto& ks : x.at("keyspaces"))
-      result.keyspaces.push_back(keyspace_of(ks));
-    return result;
+    result.min_format = x.at("format").get<uint32_t>();
+    if (result.min_format <= newest_manifest_format) {
+      check_integrity(x);
+      result.id = x.at("id").get<std::string>();
+      result.base = x.value("base", "");
+      result.cluster = x.at("cluster").get<std::string>();
+      result.only = x.value("only", "");
+      result.description = {x.value("description", ""), x.value("secrets", "")};
+      result.time_ms = x.value("time_ms", uint64_t{0});
+      if (x.contains("point"))
+        for_each_point_field(result.point, [&x](const char* name, auto& value) {
+          x.at("point").at(name).get_to(value);
+        });
+      for (const auto& ks : x.at("keyspaces"))
+        result.keyspaces.push_back(
+          keyspace_of(ks, result.min_format >= ranged_manifest_format));
+      return result;
+    }
   } catch (const nlohmann::json::parse_error& damage) {
     // Its message quotes the input, which may not be valid UTF-8.
-    why = "'" + path.string() + "' is damaged: not UTF-8 JSON at byte "
-          + std::to_string(damage.byte);
-    return std::nullopt;
+    why = "is damaged: not UTF-8 JSON at byte " + std::to_string(damage.byte);
   } catch (const std::exception& damage) {
-    why = "'" + path.string() + "' is damaged: " + damage.what();
-    return std::nullopt;
+    why = std::string{"is damaged: "} + damage.what();
   }
-}
-
-std::vector<std::string> backups_in(const std::string& directory,
-                                    std::string& why) {
-  std::vector<std::string> result;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator{directory, error})
-    if (auto name = entry.path().filename().string(); is_backup_id(name))
-      result.push_back(name);
-  std::sort(result.begin(), result.end());
-  if (error)
-    why = "cannot read '" + directory + "': " + error.message();
-  else if (result.empty())
-    why = "there is no backup in '" + directory + "'";
-  return result;
-}
-
-std::vector<backup_manifest> backup_chain(const std::string& directory,
-                                          const std::string& id,
-                                          std::string& why, bool skips_damage) {
-  auto all = backups_in(directory, why);
-  if (all.empty())
-    return {};
-  std::vector<backup_manifest> result;
-  for (auto next = id.empty() ? all.back() : id; !next.empty();
-       next = result.back().base) {
-    if (!std::binary_search(all.begin(), all.end(), next)) {
-      why = "there is no backup ";
-      why.append(next).append(" in '").append(directory).append("'");
-      if (!result.empty())
-        why.append(", on which ").append(result.back().id).append(" is based");
-      break;
-    }
-    auto found = read_manifest((fs::path{directory} / next).string(), why);
-    // Each is older than the one that is based on it.
-    if (found && (found->id != next || found->base >= next)) {
-      why = "the directory '" + next + "' contains a different backup";
-      found.reset();
-    }
-    if (!found)
-      break;
-    result.push_back(std::move(*found));
-  }
-  if (!why.empty() && !skips_damage)
-    return {};
-  std::reverse(result.begin(), result.end());
-  return result;
+  throw backup_error{"'" + path + "' " + why, backup_error::kind::damaged};
 }
 
 } // namespace covey::client

@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include "covey/client/backup/backup_time.hpp"
+#include "covey/client/backup/row_file.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <cstdint>
@@ -11,22 +14,23 @@
 
 namespace covey::client {
 
-/// Each keyspace is in as many files, by slot. An ordered keyspace has all its
-/// keys in the first.
+/// Before format 4, each keyspace is in as many files, by slot, and an ordered
+/// keyspace has all its keys in the first.
 inline constexpr uint32_t parts_of_keyspace = 16;
+inline constexpr uint32_t slots_of_part = core::slot_count / parts_of_keyspace;
 
-struct backup_part {
-  std::string file;
-  uint64_t rows = 0;
-  uint64_t bytes = 0;
-};
+/// Has a subfolder for each backup that a DynamoDB client has created.
+inline constexpr const char* table_backups_folder = "tables";
 
 struct backup_keyspace {
   /// As the cluster had it.
   wire::KeyspaceStatus settings;
   /// Keys that it had; the files of a backup with a base have less.
   uint64_t keys = 0;
+  /// In the order of their rows.
   std::vector<backup_part> parts;
+
+  uint64_t bytes() const;
 };
 
 /// Empty in a backup of one keyspace, and in those of releases before 0.5.
@@ -35,6 +39,25 @@ struct saved_description {
   std::string text;
   /// The encrypted users in base64, or empty.
   std::string secrets;
+};
+
+/// The position of a continuous backup's manifest in its series.
+struct backup_point {
+  /// 0 if the backup is not a point.
+  uint64_t number = 0;
+  /// The number and time of the point that this one adds changes to, or 0.
+  uint64_t base = 0;
+  uint64_t base_ms = 0;
+  /// Likewise of the full scan that all its bases go back to.
+  uint64_t origin = 0;
+  uint64_t origin_ms = 0;
+  /// Where the change feed continues this point.
+  std::string cursor{};
+  // Only in the series of the description.
+  /// As in wire::BackupRecord.
+  uint64_t cluster_id = 0;
+  /// The keyspaces that were added so recently that they may have no point.
+  std::vector<std::string> new_keyspaces{};
 };
 
 struct backup_manifest {
@@ -47,11 +70,24 @@ struct backup_manifest {
   std::string only;
   std::vector<backup_keyspace> keyspaces;
   saved_description description{};
+  /// The backup has no write that began later. 0 before release 0.5.
+  uint64_t time_ms = 0;
+  backup_point point{};
+  // These are not stored.
+  /// Of the files.
+  std::string folder{};
+  /// That of the base.
+  uint32_t min_format = 0;
 
   const backup_keyspace* find(const std::string& keyspace) const;
   /// The lowest that its keyspaces allow, so that older releases can read it.
   uint32_t format() const;
+  /// Likewise, without regard to the files.
+  uint32_t format_of_settings() const;
 };
+
+/// A backup after its bases, the full one first.
+using backup_chain = std::vector<backup_manifest>;
 
 inline bool is_linearizable(const wire::KeyspaceStatus& x) {
   return x.policy() == "linearizable";
@@ -65,6 +101,13 @@ inline bool is_cache(const wire::KeyspaceStatus& x) {
   return x.policy() == "cache";
 }
 
+/// Whether their keys have the same order and the same kind of records.
+inline bool has_same_layout(const wire::KeyspaceStatus& x,
+                            const wire::KeyspaceStatus& y) {
+  return x.policy() == y.policy() && x.ordered() == y.ordered()
+         && x.hash_tags() == y.hash_tags();
+}
+
 /// Null if the cluster has no such keyspace.
 const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
                                           const std::string& name);
@@ -75,22 +118,8 @@ bool is_backup_id(const std::string& x);
 /// With a checksum and an end of line.
 std::string to_json(const backup_manifest& x);
 
-/// Of the backup in this folder; nothing if it cannot be read, with the reason
-/// in `why`.
-std::optional<backup_manifest> read_manifest(const std::string& folder,
-                                             std::string& why);
-
-/// The backup `id` of `directory`, or the newest, after those that it is based
-/// on, the whole one first. Empty, and `why`, if one is missing or damaged;
-/// with `skips_damage` those after it, and `why`.
-std::vector<backup_manifest> backup_chain(const std::string& directory,
-                                          const std::string& id,
-                                          std::string& why,
-                                          bool skips_damage = false);
-
-/// Ids of the backups in `directory`, the oldest first; none, and `why`, if it
-/// has none or cannot be read.
-std::vector<std::string> backups_in(const std::string& directory,
-                                    std::string& why);
+/// Throws a `backup_error` that names `path`.
+backup_manifest parse_manifest(const std::string& text,
+                               const std::string& path);
 
 } // namespace covey::client

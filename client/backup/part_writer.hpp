@@ -1,58 +1,41 @@
-// Copies a part of a keyspace from the cluster to a backup.
+// Writes sorted rows to as many files as they need.
 
 #pragma once
 
-#include "covey/client.hpp"
-#include "covey/client/backup/chain_reader.hpp"
-#include "covey/client/backup/record_scan.hpp"
+#include "covey/client/backup/row_file.hpp"
 
-#include <atomic>
-#include <chrono>
-#include <mutex>
-#include <string>
+#include <optional>
 
 namespace covey::client {
 
-/// How much may be read a second, by all who share it.
-class shared_rate {
-public:
-  explicit shared_rate(uint64_t bytes_per_s) : bytes_per_s_(bytes_per_s) {}
+/// Where and how the files of one keyspace are written.
+struct part_target {
+  object_store& store;
+  std::string folder;
+  /// The start of the files' names.
+  std::string stem;
+  bool with_parts = false;
+  bool encrypts = false;
+};
 
-  /// Sleeps until this many bytes more are due.
-  void spend(uint64_t bytes);
+class part_writer {
+public:
+  /// Writers with the same target have different numbers.
+  explicit part_writer(part_target to, size_t number = 0)
+    : to_(std::move(to)), number_(number) {}
+
+  /// Begins a file unless one is open. Without this, no rows give no file.
+  row_writer& open();
+  void add(const backup_row& row);
+  std::vector<backup_part> finish();
 
 private:
-  using clock = std::chrono::steady_clock;
+  void close();
 
-  uint64_t bytes_per_s_;
-  std::mutex mutex_;
-  clock::time_point due_ = clock::now();
+  part_target to_;
+  size_t number_;
+  std::optional<row_writer> file_;
+  std::vector<backup_part> finished_;
 };
-
-/// What all parts of a backup share.
-struct backup_progress {
-  explicit backup_progress(uint64_t bytes_per_s) : rate(bytes_per_s) {}
-
-  shared_rate rate;
-  std::atomic<uint64_t> keys{0};
-  std::atomic<uint64_t> slots{0};
-  /// Somebody has failed, or the user wants no more.
-  std::atomic<bool> stopped{false};
-};
-
-struct part_outcome {
-  backup_part file;
-  /// Keys that the part has now.
-  uint64_t keys = 0;
-  /// Empty, or one line that says what went wrong, with its code.
-  std::string why;
-  errc code = errc::none;
-};
-
-/// Writes to `path` how the slots of `from` differ from `before`, which may be
-/// of no backup at all.
-part_outcome copy_part(client& kv, const record_scan::source& from,
-                       chain_reader before, const std::string& path,
-                       backup_progress& progress);
 
 } // namespace covey::client

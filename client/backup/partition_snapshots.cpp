@@ -3,6 +3,7 @@
 #include "covey/client/backup/manifest.hpp"
 #include "covey/messages/partition_health.hpp"
 
+#include <future>
 #include <utility>
 
 namespace covey::client {
@@ -15,21 +16,67 @@ constexpr auto cut_keep_period = std::chrono::minutes{1};
 } // namespace
 
 partition_snapshots::partition_snapshots(client& kv, request_options how,
-                                         const wire::KeyspaceStatus& keyspace)
-  : kv_(kv), how_(std::move(how)) {
-  if (!keyspace.splits().empty()) {
-    id_ = cut_.emplace(kv_, how_).id();
-    return;
-  }
-  id_ = kv_.new_request_id().high | 1;
+                                         const wire::KeyspaceStatus& keyspace,
+                                         uint64_t id)
+  : kv_(kv), how_(std::move(how)),
+    id_(id != 0 ? id : kv.new_request_id().high | 1) {
+  if (!keyspace.splits().empty())
+    cut_.emplace(kv_, how_, id_);
   for (const auto& range : ranges_of(keyspace))
-    partitions_[range.first_slot()].end_slot = range.end_slot();
+    partitions_[range.first_slot()] = {range.end_slot(), id != 0 && !cut_};
 }
 
 partition_snapshots::~partition_snapshots() {
+  release_all();
+}
+
+void partition_snapshots::release_all() {
+  if (cut_)
+    cut_->release();
+  for (auto& [first_slot, x] : partitions_)
+    x.may_be_pinned = x.may_be_pinned && !release(first_slot).ok();
+}
+
+result partition_snapshots::pin_all() {
   for (const auto& [first_slot, x] : partitions_)
-    if (x.may_be_pinned)
-      release(first_slot);
+    if (auto outcome = pin(first_slot); !outcome.ok())
+      return outcome;
+  holds_all_ = true;
+  kept_ = clock::now();
+  return {};
+}
+
+result partition_snapshots::locate(std::vector<feed_shard>& out) {
+  constexpr size_t max_in_flight = 256;
+  std::map<uint32_t, std::future<wire::ScanReply>> replies;
+  auto ask = [&](uint32_t slot) {
+    auto query = feed_query({}, slot, wire::FeedQuery::LOCATE);
+    query.set_snapshot(id_);
+    query.set_max_bytes(1);
+    auto reply = std::make_shared<std::promise<wire::ScanReply>>();
+    replies[slot] = reply->get_future();
+    feed_queries::send(kv_, std::move(query), how_,
+                       [reply](wire::ScanReply&& x) {
+                         reply->set_value(std::move(x));
+                       });
+  };
+  out.clear();
+  result outcome;
+  auto unasked = partitions_.begin();
+  for (uint32_t slot = 0; slot < core::slot_count && outcome.ok();
+       slot = out.back().end_slot) {
+    while (unasked != partitions_.end() && replies.size() < max_in_flight)
+      ask((unasked++)->first);
+    if (replies.count(slot) == 0)
+      ask(slot);
+    auto reply = replies.extract(slot).mapped().get();
+    outcome.code = static_cast<errc>(reply.code());
+    outcome.text = reply.text();
+    if (out.emplace_back(shard_of(reply.feed())).first_slot != slot
+        && outcome.ok())
+      outcome.code = errc::behind;
+  }
+  return outcome;
 }
 
 partition_snapshots::partition_map::iterator
@@ -43,14 +90,16 @@ result partition_snapshots::take_or_keep_cut() {
   auto now = clock::now();
   if (kept_ && now < *kept_ + cut_keep_period)
     return {};
-  auto outcome = kept_ ? cut_->keep() : cut_->take();
+  // Locating counts as a read of each pin.
+  std::vector<feed_shard> unused;
+  auto outcome = !cut_ ? locate(unused) : kept_ ? cut_->keep() : cut_->take();
   if (outcome.ok())
     kept_ = now;
   return outcome;
 }
 
 result partition_snapshots::pin(uint32_t slot) {
-  if (cut_)
+  if (cut_ || holds_all_)
     return take_or_keep_cut();
   std::unique_lock<std::mutex> guard{mutex_};
   auto& [first_slot, x] = *find(slot);
@@ -68,12 +117,8 @@ void partition_snapshots::finish(uint32_t first, uint32_t end) {
   // If a release fails, the destructor tries again, and in the end the pin
   // times out.
   std::unique_lock<std::mutex> guard{mutex_};
-  if (cut_) {
-    cut_slots_read_ += end - first;
-    if (cut_slots_read_ == core::slot_count)
-      cut_->release();
+  if (cut_ || holds_all_)
     return;
-  }
   auto& [first_slot, x] = *find(first);
   x.slots_read += end - first;
   if (x.slots_read < x.end_slot - first_slot)

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/client/feed/feed_shard.hpp"
 #include "covey/scanner.hpp"
 
 #include <chrono>
@@ -10,14 +11,15 @@
 
 namespace covey::client {
 
-/// A keyspace that allows splits is pinned as one cut, from its first page to
-/// its last. In any other, each partition is pinned only while it is read, so
-/// that no pin sits idle. Thread-safe.
+/// A keyspace that allows splits is pinned as one cut, from its first page on.
+/// In any other, each partition is pinned only while it is read, so that no pin
+/// sits idle. Thread-safe.
 class partition_snapshots {
 public:
-  /// `how` names the keyspace. `kv` outlives this object.
+  /// `how` names the keyspace. `kv` outlives this object. An `id` of 0 is
+  /// replaced by a random one.
   partition_snapshots(client& kv, request_options how,
-                      const wire::KeyspaceStatus& keyspace);
+                      const wire::KeyspaceStatus& keyspace, uint64_t id = 0);
   /// Releases the pins of an unfinished backup.
   ~partition_snapshots();
   partition_snapshots(const partition_snapshots&) = delete;
@@ -32,6 +34,15 @@ public:
   /// The slots in [first, end) have been read. Unless the keyspace allows
   /// splits, they are in one partition.
   void finish(uint32_t first, uint32_t end);
+
+  // For a keyspace with a change feed, while no thread reads. Each call may be
+  // repeated after an error.
+
+  /// Pins all partitions now, until `release_all`.
+  result pin_all();
+  /// Finds the position of each partition's feed at its pin.
+  result locate(std::vector<feed_shard>& out);
+  void release_all();
 
 private:
   using clock = std::chrono::steady_clock;
@@ -58,8 +69,8 @@ private:
   std::mutex mutex_;
   /// When the cut was last taken or kept.
   std::optional<clock::time_point> kept_;
-  uint32_t cut_slots_read_ = 0;
-  /// By first slot. Empty if there is a cut.
+  bool holds_all_ = false;
+  /// By first slot. With a cut, they may be outdated.
   partition_map partitions_;
 };
 

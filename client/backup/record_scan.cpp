@@ -20,8 +20,44 @@ bool record_scan::fail(errc code, std::string text) {
   return false;
 }
 
+std::vector<std::string> record_scan::next_listed_keys() {
+  constexpr size_t max_keys = 256;
+  constexpr size_t max_bytes = 64 << 10;
+  const auto& places = source_.only;
+  auto first = row_at(places[listed_]);
+  if (source_.slots == slot_rule::ordered)
+    source_.keys.first = first.key;
+  else if (first.slot > cursor_.slot)
+    cursor_ = {first.slot, {}};
+  std::vector<std::string> result;
+  for (size_t i = listed_, bytes = 0;
+       i < places.size() && result.size() < max_keys && bytes < max_bytes; ++i)
+    bytes += result.emplace_back(row_at(places[i]).key).size();
+  return result;
+}
+
+void record_scan::pass_listed_keys(const std::string& place,
+                                   std::vector<backup_row>& rows) {
+  while (listed_ < source_.only.size() && source_.only[listed_] < place)
+    rows.push_back(row_at(source_.only[listed_++]));
+}
+
+bool record_scan::take_listed_key(const backup_row& row,
+                                  std::vector<backup_row>& rows) {
+  auto place = place_of(row.slot, row.key);
+  pass_listed_keys(place, rows);
+  auto is_listed
+    = listed_ < source_.only.size() && source_.only[listed_] == place;
+  listed_ += is_listed ? 1 : 0;
+  return is_listed;
+}
+
 scan_page record_scan::read_page() {
   scan_options what;
+  if (!source_.only.empty() && cursor_.element_cursor == 0)
+    what.only_keys = next_listed_keys();
+  if (const auto& keys = source_.keys; !keys.first.empty() || !keys.end.empty())
+    what.range = key_range{keys.first, keys.end};
   what.request = source_.how;
   what.page_bytes = 64 << 10;
   what.records = true;
@@ -56,7 +92,10 @@ void record_scan::add_part(backup_row row, bool is_last,
 
 bool record_scan::next(std::vector<backup_row>& rows) {
   rows.clear();
-  if (cursor_.slot >= source_.end_slot || !error_.ok())
+  auto has_list = !source_.only.empty();
+  if (cursor_.slot >= source_.end_slot || !error_.ok()
+      || (has_list && listed_ == source_.only.size()
+          && cursor_.element_cursor == 0))
     return false;
   auto page = with_retries(
     [this] {
@@ -74,18 +113,19 @@ bool record_scan::next(std::vector<backup_row>& rows) {
       return fail(errc::bad_message,
                   "a node runs an older version that does not support "
                   "backups: upgrade all nodes first");
-    auto slot
-      = source_.slots == slot_rule::ordered
-          ? uint16_t{0}
-          : core::slot_of(entry.key, source_.slots == slot_rule::hash_tag);
+    auto slot = slot_by_rule(source_.slots, entry.key);
     backup_row row{slot, std::move(entry.key), std::move(entry.record)};
-    if (!continues && !(has_more && &entry == &page.entries.back()))
+    auto begins_parts = has_more && &entry == &page.entries.back();
+    if (has_list && !continues && !take_listed_key(row, rows))
+      page.next.element_cursor = begins_parts ? 0 : page.next.element_cursor;
+    else if (!continues && !begins_parts)
       rows.push_back(std::move(row));
     else if (elements_of(row.record))
       add_part(std::move(row), !has_more, rows);
     else
       return fail(errc::bad_message, "a node sent an invalid part");
   }
+  pass_listed_keys(place_of(page.next.slot, page.next.after_key + '\0'), rows);
   page.next.slot = std::min(page.next.slot, source_.end_slot);
   if (source_.snapshots != nullptr && page.next.slot > cursor_.slot)
     source_.snapshots->finish(cursor_.slot, page.next.slot);

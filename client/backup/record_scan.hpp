@@ -21,6 +21,12 @@ inline slot_rule slot_rule_of(const wire::KeyspaceStatus& x) {
                          : slot_rule::whole_key;
 }
 
+inline uint32_t slot_by_rule(slot_rule rule, std::string_view key) {
+  return rule == slot_rule::ordered
+           ? 0
+           : core::slot_of(key, rule == slot_rule::hash_tag);
+}
+
 /// Retries a page while nodes restart, and numbers the parts of large hashes
 /// and sets.
 class record_scan {
@@ -33,6 +39,11 @@ public:
     uint32_t end_slot = core::slot_count;
     /// Null: the scan is not a snapshot.
     partition_snapshots* snapshots = nullptr;
+    /// Only in an ordered keyspace.
+    core::key_span keys{};
+    /// Not empty: reads only the keys at these sorted places of the snapshot.
+    /// An absent key gives a row without a record.
+    std::vector<std::string> only{};
   };
 
   /// `is_stopped` ends retries. `kv` and the snapshots outlive the scan.
@@ -51,6 +62,13 @@ public:
 
 private:
   scan_page read_page();
+  /// Moves the cursor up to the next listed key, and returns a batch of them.
+  std::vector<std::string> next_listed_keys();
+  /// Adds the listed keys before `place` as absent ones.
+  void pass_listed_keys(const std::string& place,
+                        std::vector<backup_row>& rows);
+  /// Whether the page's next key is wanted. An older node returns all keys.
+  bool take_listed_key(const backup_row& row, std::vector<backup_row>& rows);
   void add_part(backup_row row, bool is_last, std::vector<backup_row>& rows);
   bool fail(errc code, std::string text);
 
@@ -60,6 +78,8 @@ private:
   scan_cursor cursor_;
   /// Of the collection that the cursor is in.
   uint32_t parts_ = 0;
+  /// The index of the first place in `source_.only` that has no row yet.
+  size_t listed_ = 0;
   result error_;
 };
 

@@ -1,39 +1,24 @@
 #include "covey/client/backup/restore_note.hpp"
 
-#include "covey/client/backup/row_file.hpp"
-
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <unistd.h>
-
 namespace covey::client {
 
-restore_note::restore_note(const std::string& directory,
-                           const std::string& cluster,
-                           const std::string& keyspace)
-  : path_(directory + "/" + keyspace + "@" + cluster + ".restoring") {}
-
-std::string restore_note::backup() const {
-  std::ifstream in{path_};
-  std::string result;
-  std::getline(in, result);
-  return result;
-}
-
-bool restore_note::write(const std::string& backup, std::string& why) const {
-  auto text = backup + '\n';
-  file_ptr file{std::fopen(path_.c_str(), "we")};
-  if (file != nullptr
-      && std::fwrite(text.data(), 1, text.size(), file.get()) == text.size()
-      && std::fflush(file.get()) == 0 && ::fsync(::fileno(file.get())) == 0)
-    return true;
-  why = "cannot write '" + path_ + "': " + std::strerror(errno);
-  return false;
+std::string restore_note::read() const {
+  try {
+    auto text = store_.read(name_, 0, 256);
+    return text.substr(0, text.find('\n'));
+  } catch (const backup_error& error) {
+    if (!error.is_data_loss())
+      throw;
+    return {};
+  }
 }
 
 void restore_note::remove() const {
-  ::unlink(path_.c_str());
+  try {
+    store_.remove(name_);
+  } catch (const backup_error&) {
+    // The location may be read-only, and the restore has succeeded anyway.
+  }
 }
 
 } // namespace covey::client

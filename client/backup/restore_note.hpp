@@ -1,26 +1,32 @@
-// A file beside the backups: a restore has begun, and is not done.
+// A small object beside the backups that records how far a restore is
+// (docs/internals/format/backup.md).
 
 #pragma once
 
-#include <string>
+#include "covey/client/backup/object_store.hpp"
 
 namespace covey::client {
 
-/// One for each keyspace that is being restored
-/// (docs/internals/format/backup.md).
+/// Failures throw `backup_error`.
 class restore_note {
 public:
-  restore_note(const std::string& directory, const std::string& cluster,
-               const std::string& keyspace);
+  restore_note(object_store& store, std::string name)
+    : store_(store), name_(std::move(name)) {}
 
-  /// The backup that is restored; empty if no restore is under way.
-  std::string backup() const;
-  /// False, and `why`, if it cannot be written.
-  bool write(const std::string& backup, std::string& why) const;
+  const std::string& name() const {
+    return name_;
+  }
+  /// Empty if there is no note.
+  std::string read() const;
+  void write(const std::string& line) const {
+    store_.write(name_, line + '\n', true);
+  }
+  /// Ignores failures.
   void remove() const;
 
 private:
-  std::string path_;
+  object_store& store_;
+  std::string name_;
 };
 
 } // namespace covey::client

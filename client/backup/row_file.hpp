@@ -3,11 +3,9 @@
 
 #pragma once
 
-#include <cstdint>
-#include <cstdio>
-#include <memory>
-#include <string>
-#include <string_view>
+#include "covey/client/backup/object_store.hpp"
+#include "covey/core/cluster/ring/key_span.hpp"
+
 #include <tuple>
 
 namespace covey::client {
@@ -32,84 +30,88 @@ inline bool comes_before(const backup_row& x, const backup_row& y) {
   return std::tie(x.slot, x.key, x.part) < std::tie(y.slot, y.key, y.part);
 }
 
-struct close_file {
-  void operator()(std::FILE* file) const {
-    std::fclose(file);
-  }
-};
-using file_ptr = std::unique_ptr<std::FILE, close_file>;
+/// A *place* is a slot and a key as one string, which sorts as scans do.
+std::string place_of(uint32_t slot, std::string_view key = {});
+/// The inverse of `place_of`. The row has no record.
+backup_row row_at(std::string_view place);
 
-/// Writes a new file. After a failure, which `why` tells, it does nothing.
+/// What a manifest says about one file.
+struct backup_part {
+  std::string file;
+  uint64_t rows = 0;
+  uint64_t bytes = 0;
+  /// Contains the places of all rows.
+  core::key_span places{};
+  /// Of the checksums of the blocks; 0 before format 4.
+  uint64_t checksum = 0;
+  /// Empty unless the file is encrypted.
+  std::string key{};
+};
+
+/// Writes a new file. Failures throw `backup_error`.
 class row_writer {
 public:
-  /// Only a file `with_parts`, which has format 2, can hold parts.
-  row_writer(const std::string& path, bool with_parts);
+  /// `part` has the name and the key. Only a file `with_parts`, which has
+  /// format 2, can hold parts.
+  row_writer(object_store& store, const std::string& folder, backup_part part,
+             bool with_parts);
 
   void add(const backup_row& row);
-  /// Returns once all is on disk; false if it is not.
-  bool finish();
-
-  uint64_t rows() const {
-    return rows_;
-  }
+  /// Returns once the file is durable.
+  backup_part finish();
   uint64_t bytes() const {
-    return bytes_;
-  }
-  /// Empty: all is well so far.
-  const std::string& why() const {
-    return why_;
+    return part_.bytes;
   }
 
 private:
   void write_block();
   void write(std::string_view bytes);
-  void fail();
 
-  std::string path_;
+  object_store& store_;
+  std::string name_;
+  backup_part part_;
   file_ptr file_;
   bool with_parts_;
   std::string block_;
-  uint64_t rows_ = 0;
-  uint64_t bytes_ = 0;
-  std::string why_;
 };
 
-/// Reads such a file from end to end.
+/// Reads such a file from its start. It throws only if the store is
+/// unavailable.
 class row_reader {
 public:
-  /// `skips_damage`: a damaged block is left out, and counted.
-  explicit row_reader(const std::string& path, bool skips_damage = false);
+  /// Each request to the store reads at least `read_ahead` bytes. With
+  /// `skips_damage`, a damaged block is left out, and counted.
+  row_reader(object_store& store, const std::string& folder, backup_part part,
+             size_t read_ahead, bool skips_damage);
 
-  /// False at the end, and at what is damaged or cannot be read: then `why`
-  /// tells.
+  /// False at the end, and at damage that cannot be skipped.
   bool next(backup_row& row);
+  /// Once `next` has returned false: what is wrong with the file, if anything.
+  std::string problem() const;
   uint64_t damaged_blocks() const {
     return damaged_;
   }
 
-  uint64_t rows() const {
-    return rows_;
-  }
-  uint64_t bytes() const {
-    return bytes_;
-  }
-  const std::string& why() const {
-    return why_;
-  }
-
 private:
+  /// Shorter at the end of the file. Valid until the next call.
+  std::string_view take(size_t bytes);
   bool read_block();
   void fail(const std::string& what);
 
-  std::string path_;
-  file_ptr file_;
+  object_store& store_;
+  std::string name_;
+  backup_part expected_;
+  size_t read_ahead_;
+  bool skips_damage_;
+  /// The rows, bytes and checksum so far.
+  backup_part seen_;
+  std::string buffer_;
+  size_t taken_ = 0;
+  bool has_last_byte_ = false;
   std::string block_;
   size_t at_ = 0;
   bool with_parts_ = false;
   backup_row last_;
-  uint64_t rows_ = 0;
-  uint64_t bytes_ = 0;
-  bool skips_damage_;
   uint64_t damaged_ = 0;
   std::string why_;
 };

@@ -68,6 +68,17 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
                                   s.port_problems().end()};
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  for (const auto& x : s.keyspaces())
+    if (x.standby() != 0)
+      result.push_back("keyspace " + x.name()
+                       + " is a standby, and refuses clients");
+  for (const auto& x : s.statistics())
+    if (auto due_s = static_cast<uint64_t>(x.value());
+        x.name() == "backup.point_deadline_s" && due_s != 0
+        && due_s < s.clock_us() / 1'000'000)
+      result.emplace_back(
+        "the next restore point is overdue; check the service "
+        "that runs 'covey backup --follow' or 'covey restore --follow'");
   if (s.balance().paused())
     result.emplace_back(
       "balancing is paused; run 'covey balance resume' to continue");

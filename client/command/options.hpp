@@ -71,6 +71,32 @@ struct apply_options {
   uint32_t wait_s = 60;
 };
 
+struct s3_options {
+  /// Empty members are taken from the environment.
+  std::string endpoint;
+  std::string region;
+  std::string credentials_file;
+  /// The endpoint's host names the bucket, so paths do not.
+  bool is_virtual_host = false;
+};
+
+/// Of backup, restore and verify.
+struct archive_options {
+  s3_options s3;
+  /// Empty: the backups are not encrypted.
+  std::string encryption_key;
+  bool follows = false;
+  bool unfollows = false;
+  bool promotes = false;
+  bool only_lists = false;
+  uint64_t interval_s = 10;
+  uint64_t scan_interval_s = 86'400;
+  uint64_t keep_s = uint64_t{35} * 86'400;
+  uint32_t memory_mb = 256;
+  /// The only DynamoDB table to restore.
+  std::string table;
+};
+
 struct options : cluster_options {
   bool json = false;
   std::string client_name;
@@ -165,6 +191,7 @@ struct options : cluster_options {
   bool is_data_only = false;
   /// restore: applies the description even to a cluster that is in use.
   bool with_description = false;
+  archive_options archive;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

@@ -8,26 +8,115 @@ namespace covey::client {
 
 namespace {
 
-void add_directory(CLI::App& cmd, options& out) {
-  cmd.add_option("DIR", out.directory, "Backup directory")
-    ->required()
-    ->option_text(" ");
-}
-
-void add_secrets_key(CLI::App& cmd, options& out) {
-  auto read_key = [&out](const std::string& path) {
+void add_key_file(CLI::App& cmd, const char* name, const char* help,
+                  std::string& out) {
+  auto read_key = [name, &out](const std::string& path) {
     constexpr size_t min_bytes = 16;
     std::string error = "the key has fewer than 16 characters; create one with "
                         "'openssl rand -hex 32'";
-    out.secrets_key = read_password_file(path, error).value_or("");
-    if (out.secrets_key.size() < min_bytes)
-      throw CLI::ValidationError("--secrets-key-file", path + ": " + error);
+    out = read_password_file(path, error).value_or("");
+    if (out.size() < min_bytes)
+      throw CLI::ValidationError(name, path + ": " + error);
   };
-  cmd
-    .add_option_function<std::string>("--secrets-key-file", read_key,
-                                      "Include passwords and access keys, "
-                                      "encrypted with the first line of FILE")
+  cmd.add_option_function<std::string>(name, read_key, help)
     ->option_text("FILE");
+}
+
+void add_directory(CLI::App& cmd, options& out) {
+  cmd
+    .add_option("DIR", out.directory, "Backup directory, or s3://BUCKET/PREFIX")
+    ->required()
+    ->option_text(" ");
+  auto& s3 = out.archive.s3;
+  cmd
+    .add_option("--s3-endpoint", s3.endpoint,
+                "S3 service (default: $AWS_ENDPOINT_URL_S3)")
+    ->option_text("URL");
+  cmd
+    .add_option("--s3-region", s3.region,
+                "Region of the bucket (default: $AWS_REGION, or us-east-1)")
+    ->option_text("NAME");
+  cmd
+    .add_option(
+      "--s3-credentials-file", s3.credentials_file,
+      "Access key (default: $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY)")
+    ->option_text("FILE");
+  cmd.add_flag("--s3-virtual-host", s3.is_virtual_host,
+               "The endpoint's host name includes the bucket");
+  add_key_file(cmd, "--encryption-key-file",
+               "The backups are encrypted with the first line of FILE",
+               out.archive.encryption_key);
+}
+
+void add_secrets_key(CLI::App& cmd, options& out) {
+  add_key_file(
+    cmd, "--secrets-key-file",
+    "Include passwords and access keys, encrypted with the first line of FILE",
+    out.secrets_key);
+}
+
+void add_follow_options(CLI::App& cmd, archive_options& out) {
+  auto* follow = cmd.add_flag("--follow", out.follows,
+                              "Keep running, and add restore points");
+  auto add_time = [&](const char* name, uint64_t& value, const char* help,
+                      const char* text) {
+    auto* option = cmd.add_option(name, value, help)->needs(follow);
+    take_time(*option, max_ttl_s);
+    option->check(CLI::Range(uint64_t{1}, max_ttl_s))->option_text(text);
+    return option;
+  };
+  add_time("--every", out.interval_s,
+           "Interval between the points of a linearizable keyspace",
+           "TIME (default 10s)");
+  add_time("--scan-every", out.scan_interval_s,
+           "Interval between the scans of other keyspaces",
+           "TIME (default 1d)");
+  // A bare 35 may mean days, and would delete nearly all points.
+  add_time("--keep", out.keep_s, "How long points stay restorable",
+           "TIME (default 35d)")
+    ->transform(CLI::Validator{[](const std::string& x) {
+                                 return x.find_last_of("smhdw") + 1 == x.size()
+                                          ? ""
+                                          : "add a unit: s, m, h, d or w";
+                               },
+                               ""});
+  cmd
+    .add_option(
+      "--memory-mb", out.memory_mb,
+      "Memory for a keyspace's changed keys; more changes cause a scan")
+    ->needs(follow)
+    ->check(CLI::Range(1U, 1U << 20))
+    ->option_text("MB (default 256)");
+  cmd
+    .add_flag("--unfollow", out.unfollows,
+              "Only tell the cluster to expect no more points")
+    ->excludes(follow)
+    ->excludes("--full");
+}
+
+void add_restore_modes(CLI::App& cmd, archive_options& out) {
+  auto* table
+    = cmd.add_option("--table", out.table, "Restore only this DynamoDB table")
+        ->option_text("NAME");
+  table->check([](const std::string& x) {
+    return x.empty() ? "the name is empty" : "";
+  });
+  for (const auto* other :
+       {"--skip-damaged", "--secrets-key-file", "--with-description"})
+    table->excludes(other);
+  auto* follow
+    = cmd.add_flag("--follow", out.follows,
+                   "Make the cluster a standby, and keep applying new points");
+  auto* promote
+    = cmd.add_flag("--promote", out.promotes,
+                   "Apply the newest point to a standby, and admit clients");
+  for (auto* mode : {follow, promote->excludes(follow)})
+    for (const auto* other :
+         {"--at", "--as", "--table", "--continue", "--skip-damaged"})
+      mode->excludes(other)->option_text(" ");
+  for (const auto* flag :
+       {"--continue", "--skip-damaged", "--with-description"})
+    cmd.get_option(flag)->option_text(" ");
 }
 
 void add_restore(CLI::App& app, options& out) {
@@ -38,13 +127,16 @@ void add_restore(CLI::App& app, options& out) {
     "are created. Values, siblings, expiry times and contexts are preserved.\n"
     "Examples:\n"
     "  covey --node new1:7101 restore /backups/covey\n"
-    "  covey --keyspace users restore /backups/covey --as users-monday");
+    "  covey --keyspace users restore /backups/covey --as users-monday\n"
+    "  covey restore s3://backups/prod --table Orders --at 10m");
   add_directory(cmd, out);
   cmd
     .add_option("--at", out.at,
-                "Backup to restore; 'covey verify DIR' lists the IDs")
-    ->option_text("ID (default: the newest)");
-  cmd.add_option("--as", out.as, "Restore the keyspace under this name")
+                "A backup's ID, a time such as 2027-01-05T14:03:00Z, or an age "
+                "such as 10m")
+    ->option_text("WHEN (default: the newest)");
+  cmd
+    .add_option("--as", out.as, "Restore the keyspace or table under this name")
     ->option_text("NAME");
   cmd
     .add_option("--replication", out.replication,
@@ -76,23 +168,25 @@ void add_restore(CLI::App& app, options& out) {
       "--with-description", out.with_description,
       "Restore them also with --continue, into a cluster that is in use")
     ->excludes("--data-only");
+  add_restore_modes(cmd, out.archive);
 }
 
 } // namespace
 
 void add_backups(CLI::App& app, options& out) {
-  auto& backup = add_command(app, "backup",
-                             "Back up all keys in the cluster to a directory",
-                             "Reads each key at QUORUM to capture writes "
-                             "acknowledged before the backup\n"
-                             "started. If DIR already contains a backup, the "
-                             "new backup is incremental: it\n"
-                             "stores only the changes. Each partition of a "
-                             "linearizable keyspace is saved as of\n"
-                             "one instant.\n"
-                             "Examples:\n"
-                             "  covey backup /backups/covey\n"
-                             "  covey backup /backups/covey --full --rate 100");
+  auto& backup = add_command(
+    app, "backup", "Back up all keys in the cluster to a directory or to S3",
+    "Reads each key at QUORUM to capture writes "
+    "acknowledged before the backup\n"
+    "started. If DIR already contains a backup, the "
+    "new backup is incremental: it\n"
+    "stores only the changes. Each partition of a "
+    "linearizable keyspace is saved as of\n"
+    "one instant.\n"
+    "Examples:\n"
+    "  covey backup /backups/covey\n"
+    "  covey backup /backups/covey --full --rate 100\n"
+    "  covey backup s3://backups/prod --follow --keep 7d");
   add_directory(backup, out);
   backup.add_flag("--full", out.full,
                   "Take a full backup that does not depend on older backups");
@@ -102,6 +196,7 @@ void add_backups(CLI::App& app, options& out) {
     ->check(CLI::Range(1u, 100'000u))
     ->option_text("MB (default 20)");
   add_secrets_key(backup, out);
+  add_follow_options(backup, out.archive);
   add_restore(app, out);
   auto& verify
     = add_command(app, "verify", "List backups and check their integrity",
@@ -113,8 +208,12 @@ void add_backups(CLI::App& app, options& out) {
                   "Example:\n"
                   "  covey verify /backups/covey");
   add_directory(verify, out);
-  verify.add_option("--at", out.at, "Verify only this backup")
-    ->option_text("ID");
+  verify
+    .add_option("--at", out.at,
+                "Verify only this backup, or what restores this time")
+    ->option_text("WHEN");
+  verify.add_flag("--list", out.archive.only_lists,
+                  "Only list the backups and restorable times");
 }
 
 } // namespace covey::client

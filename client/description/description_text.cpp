@@ -42,7 +42,9 @@ std::string keyspace_section(const wire::KeyspaceStatus& ks) {
   std::string result;
   for (const auto& option : core::keyspace_options()) {
     auto text = find_option(ks, option).value_or(option.initial);
-    if (text == option.initial && !has_effect(option, ks))
+    // A standby's number is state, which must not reach another cluster.
+    if ((text == option.initial && !has_effect(option, ks))
+        || option.key == "standby")
       continue;
     if (option.values.is == kind::number)
       result += entry_text(option.key, int64_t{std::stoll(text)});

@@ -142,10 +142,15 @@ void description_restore::plan_keyspace(const std::string& name,
                                         cluster_plan& plan) const {
   auto wanted = wanted_.keyspaces.at(name);
   auto current = plan.keyspace(name);
+  // A standby takes all settings of its primary but the placement of replicas.
+  auto takes = [&current](const core::keyspace_option& option) {
+    return current->standby != 0
+             ? option.rules.why_fixed.empty() && option.key != "replication"
+                 && option.key != "leaders"
+             : is_replaced(option, option.value_in(*current));
+  };
   for (const auto& option : core::keyspace_options())
-    if (current
-        && (!is_replaced(option, option.value_in(*current))
-            || !option.applies_to(current->policy)))
+    if (current && (!takes(option) || !option.applies_to(current->policy)))
       wanted.options.erase(option.key);
   auto& port = wanted.options["serves"].value;
   for (const auto& other : plan.epoch().keyspaces)
@@ -237,13 +242,15 @@ void description_restore::plan_users(cluster_plan& plan) const {
       "on, use a restored administrator or a node's certificate");
 }
 
-int description_restore::finish() {
+int description_restore::finish(bool with_keyspaces, bool with_users) {
   failure error;
   auto plan = cluster_plan::begin(opts_, kv_, error);
   if (plan) {
     for (const auto& name : keyspaces_in_order(wanted_, plan->epoch()))
-      plan_keyspace(name, *plan);
-    plan_users(*plan);
+      if (with_keyspaces)
+        plan_keyspace(name, *plan);
+    if (with_users)
+      plan_users(*plan);
     error = plan->send(opts_, kv_, [](const cluster_plan::step& x) {
       for (const auto& line : x.lines)
         std::fprintf(stderr, "covey: restore: %s\n", line.c_str());

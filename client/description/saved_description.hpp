@@ -26,7 +26,7 @@ public:
   wire::KeyspaceStatus preview(wire::KeyspaceStatus ks) const;
   /// Call it after the data, which quotas and default TTLs would affect.
   /// Returns the exit code.
-  int finish();
+  int finish(bool with_keyspaces = true, bool with_users = true);
 
 private:
   void plan_keyspace(const std::string& name, cluster_plan& plan) const;

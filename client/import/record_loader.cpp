@@ -1,6 +1,7 @@
 #include "covey/client/import/record_loader.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -22,8 +23,17 @@ record_loader::record_loader(client& kv, request_options how, import_mode mode,
     takes_parts_(mode == import_mode::insert),
     importer_(kv, how_, mode, in_flight) {}
 
+void record_loader::remove(std::string key) {
+  std::string empty;
+  core::encode(core::record{}, empty);
+  importer_.put({std::move(key), std::move(empty)});
+}
+
 void record_loader::add(backup_row row) {
-  if (has_expired(row.record)) {
+  if (how_.standby != 0 && takes_parts_
+      && (row.record.empty() || has_expired(row.record))) {
+    remove(std::move(row.key));
+  } else if (has_expired(row.record)) {
     expired_ += row.part == 0 || is_last_part(row.record) ? 1 : 0;
     open_ = {};
   } else if (row.part == 0) {
@@ -81,9 +91,15 @@ void record_loader::take_part(std::string record) {
     return;
   if (takes_parts_) {
     importer_.send_retries();
+    if (how_.standby != 0 && !std::exchange(open_.is_cleared, true)) {
+      remove(open_.key);
+      importer_.drain();
+    }
+    auto how = how_;
+    how.request = kv_.new_request_id();
     open_.outcome = with_retries(
       [&] {
-        return kv_.restore_part(open_.key, record, how_);
+        return kv_.restore_part(open_.key, record, how);
       },
       [](errc code) {
         return is_transient(code) || code == errc::unknown_keyspace;

@@ -16,7 +16,16 @@ public:
   record_loader(client& kv, request_options how, import_mode mode,
                 size_t in_flight);
 
-  /// Rows come in the order of a scan. Blocks while too many are in flight.
+  /// Waits for the rows in flight, whose callbacks use this object.
+  ~record_loader() {
+    importer_.drain();
+  }
+  record_loader(const record_loader&) = delete;
+  record_loader& operator=(const record_loader&) = delete;
+
+  /// In a linearizable standby, a row replaces its key, and one without a
+  /// record deletes it. Rows come in the order of a scan. Blocks while too many
+  /// are in flight.
   void add(backup_row row);
   /// Waits for the rows in flight, and reports refused keys on stderr.
   void finish();
@@ -37,8 +46,11 @@ private:
     /// Unless the target is linearizable: the parts so far, and their size.
     std::vector<std::string> records{};
     size_t bytes = 0;
+    /// In a standby: the key's old value has been deleted.
+    bool is_cleared = false;
   };
 
+  void remove(std::string key);
   void add_whole(std::string key, std::string record);
   void add_part(backup_row row);
   void take_part(std::string record);

@@ -133,9 +133,17 @@ transaction_result run_transaction(database& db, transaction x) {
 void restore_key(database& db, restore_request x) {
   db.notes().is_background = true;
   auto old = db.find(x.key);
+  if (x.standby && x.standby->token != db.context().standby)
+    return db.fail(operation_status::read_only,
+                   "the keyspace was promoted, or has another follower");
+  if (x.standby && x.standby->deletes) {
+    if (old)
+      db.remove(x.key, *old);
+    return;
+  }
   if (x.is_part)
     restore_part(db, x, old);
-  else if (!old)
+  else if (!old || x.standby)
     store_packed(db, x.key, std::move(x.value), x.expires_at_ms);
 }
 

@@ -52,6 +52,8 @@ void with_operation_fields(T& x, F f) {
       x.added_keys, x.effects, x.changes, x.commands);
   else if constexpr (std::is_same_v<type, restore_request>)
     f(x.key, x.value, x.expires_at_ms, x.is_part, x.origin);
+  else if constexpr (std::is_same_v<type, standby_write>)
+    f(x.token, x.deletes);
   else if constexpr (std::is_same_v<type, pin_request>)
     f(x.snapshot, x.action);
   else if constexpr (std::is_same_v<type, feed_request>)
@@ -83,6 +85,19 @@ void with_operation_fields(T& x, F f) {
     f(x.status, x.version, x.bytes, x.events);
   else
     f(x.first, x.second);
+}
+
+/// Calls `f` with the optional field that may follow all others of an
+/// operation.
+template <class T, class F>
+void with_last_field(T& x, [[maybe_unused]] F f) {
+  using type = std::remove_const_t<T>;
+  if constexpr (std::is_same_v<type, page_request>)
+    f(x.only_keys);
+  else if constexpr (std::is_same_v<type, range_request>)
+    f(x.page.only_keys);
+  else if constexpr (std::is_same_v<type, restore_request>)
+    f(x.standby);
 }
 
 template <class T>
@@ -281,6 +296,10 @@ std::optional<T> decode_fields(std::string_view bytes) {
   byte_reader in{bytes};
   T result;
   operation_reader{in}.get(result);
+  with_last_field(result, [&in](auto& field) {
+    if (in.remaining() > 0)
+      operation_reader{in}.get(field.emplace());
+  });
   return in.done() ? std::optional{std::move(result)} : std::nullopt;
 }
 
@@ -348,6 +367,10 @@ void append_operation(const operation& x, std::string& out) {
   std::visit(
     [&](const auto& body) {
       operation_writer{writer}.put(body);
+      with_last_field(body, [&writer](const auto& field) {
+        if (field)
+          operation_writer{writer}.put(*field);
+      });
     },
     x);
 }

@@ -104,6 +104,8 @@ struct page_request {
   bool in_parts = false;
   /// Not 0: the page is the next part of `after_key`.
   uint64_t element_cursor = 0;
+  /// As in wire::ScanRequest. Since release 0.5.
+  std::optional<std::vector<std::string>> only_keys{};
 };
 
 /// Reads a page of the keys of one slot in their order. The result is a
@@ -126,6 +128,13 @@ struct page_result {
   uint64_t next_element_cursor = 0;
 };
 
+/// Makes a restore replace or delete its key.
+struct standby_write {
+  /// Must be that of the partition's logged settings.
+  uint32_t token = 0;
+  bool deletes = false;
+};
+
 /// Stores a value from a backup, unless the key exists. The result is empty.
 struct restore_request {
   std::string key;
@@ -137,6 +146,8 @@ struct restore_request {
   bool is_part = false;
   /// The same for all parts of one value.
   std::string origin;
+  /// Since release 0.5.
+  std::optional<standby_write> standby{};
 };
 
 /// DO NOT REORDER: the numbers travel.

@@ -29,6 +29,8 @@ public:
     : db_(db), request_(request), limit_(limit) {}
 
   void scan(key_span places, bool is_reverse) {
+    if (request_.only_keys)
+      return look_up(*request_.only_keys, places);
     if (scan_heads(db_, std::move(places), is_reverse,
                    [this](std::string_view row, std::string_view value) {
                      return visit(row, value);
@@ -43,6 +45,19 @@ public:
 
 private:
   static constexpr size_t max_rows = 2048;
+
+  /// The page ends at the last key, unless some keys lie beyond `places`.
+  void look_up(const std::vector<std::string>& keys, const key_span& places) {
+    for (const auto& key : keys) {
+      auto place = row_key::place(db_.context().slot_for(key), key);
+      if (place >= places.end)
+        return;
+      auto row = row_key::head_at(db_.totals().generation, place);
+      if (place >= places.first && !visit(row, db_.get_row(row).value_or("")))
+        return;
+    }
+    is_full = rows_ > 0;
+  }
 
   /// Returns false once the page is full.
   bool visit(std::string_view row, std::string_view value) {

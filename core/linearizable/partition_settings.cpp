@@ -12,6 +12,8 @@ namespace {
 // DO NOT CHANGE: the flags of the settings are stored.
 constexpr unsigned settings_flag_merge = 1;
 constexpr unsigned settings_flag_ordered = 2;
+// In the byte whose lowest bit means read-only.
+constexpr unsigned settings_flag_standby = 2;
 
 } // namespace
 
@@ -19,6 +21,7 @@ partition_settings settings_of(const keyspace& ks, uint32_t partition,
                                const epoch_id& epoch) {
   partition_settings result{epoch, ks.is_closing(), ks.read_only,
                             ks.default_ttl_s, ks.feed};
+  result.standby = ks.standby;
   result.feed.max_mb = feed_limit_mb(ks);
   if (!ks.layout.may_split)
     return result;
@@ -48,7 +51,10 @@ std::string effects_of(const partition_settings& x) {
   auto row = encode_logged_epoch(x.epoch);
   byte_writer out{row};
   out.u8(x.is_closed ? 1 : 0);
-  out.u8(x.is_read_only ? 1 : 0);
+  out.u8(static_cast<uint8_t>((x.is_read_only ? 1 : 0)
+                              | (x.standby != 0 ? settings_flag_standby : 0)));
+  if (x.standby != 0)
+    out.u32(x.standby);
   out.varint(x.default_ttl_s);
   if (x.feed.is_on() || x.split.may_split)
     write_feed_settings(out, x.feed);
@@ -79,8 +85,12 @@ partition_settings read_settings(row_reader& rows) {
 
 partition_settings decode_settings(std::string_view row) {
   byte_reader in{row};
-  partition_settings result{
-    {in.varint(), in.varint()}, in.u8() != 0, in.u8() != 0, in.varint()};
+  partition_settings result{{in.varint(), in.varint()}, in.u8() != 0};
+  unsigned access = in.u8();
+  result.is_read_only = (access & 1U) != 0;
+  if ((access & settings_flag_standby) != 0)
+    result.standby = in.u32();
+  result.default_ttl_s = in.varint();
   if (in.remaining() > 0)
     result.feed = read_feed_settings(in);
   auto slot = [&in] {

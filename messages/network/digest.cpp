@@ -1,6 +1,7 @@
 #include "covey/messages/network/digest.hpp"
 
 #include <array>
+#include <memory>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -17,6 +18,23 @@ std::string sha1(const std::string& text) {
     result += "0123456789abcdef"[byte & 15];
   }
   return result;
+}
+
+std::pair<std::string, std::string> md5_and_sha256(std::FILE* file) {
+  auto digest = [file, start = std::ftell(file)](const EVP_MD* kind) {
+    std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context{EVP_MD_CTX_new(),
+                                                               EVP_MD_CTX_free};
+    std::array<unsigned char, 16 << 10> bytes{};
+    unsigned size = 0;
+    if (context && EVP_DigestInit(context.get(), kind) == 1
+        && std::fseek(file, start, SEEK_SET) == 0) {
+      while (auto count = std::fread(bytes.data(), 1, bytes.size(), file))
+        EVP_DigestUpdate(context.get(), bytes.data(), count);
+      EVP_DigestFinal(context.get(), bytes.data(), &size);
+    }
+    return std::string{bytes.begin(), bytes.begin() + size};
+  };
+  return {digest(EVP_md5()), digest(EVP_sha256())};
 }
 
 bool is_same_secret(const std::string& x, const std::string& y) {

@@ -28,19 +28,12 @@ std::string derive_key(const std::string& password, std::string salt,
   return done == 1 ? key : std::string{};
 }
 
-std::string secret_random_bytes(size_t size) {
-  std::string result(size, '\0');
-  if (RAND_bytes(bytes_of(result), static_cast<int>(size)) != 1)
-    throw std::runtime_error{"OpenSSL cannot generate random numbers"};
-  return result;
-}
-
 // DO NOT CHANGE: backups depend on these.
 constexpr uint32_t seal_iterations = 600'000;
 constexpr size_t seal_salt_bytes = 16;
 constexpr size_t seal_tag_bytes = 16;
 
-/// AES-256-GCM in place. Each salt gives a new key, so the nonce can be zero.
+/// AES-256-GCM in place. Each key is used once, so the nonce can be zero.
 bool run_cipher(bool encrypts, std::string key, std::string& text,
                 std::string& tag) {
   std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)> owner{
@@ -65,23 +58,49 @@ bool run_cipher(bool encrypts, std::string key, std::string& text,
 
 } // namespace
 
+std::string secret_random_bytes(size_t size) {
+  std::string result(size, '\0');
+  if (RAND_bytes(bytes_of(result), static_cast<int>(size)) != 1)
+    throw std::runtime_error{"OpenSSL cannot generate random numbers"};
+  return result;
+}
+
+std::string encrypt_once(std::string text, std::string_view key) {
+  std::string tag(seal_tag_bytes, '\0');
+  if (!run_cipher(true, std::string{key}, text, tag))
+    throw std::runtime_error{"OpenSSL cannot encrypt"};
+  return tag + text;
+}
+
+std::optional<std::string> decrypt(std::string_view bytes,
+                                   std::string_view key) {
+  if (bytes.size() < seal_tag_bytes)
+    return std::nullopt;
+  std::string tag{bytes.substr(0, seal_tag_bytes)};
+  std::string text{bytes.substr(seal_tag_bytes)};
+  if (!run_cipher(false, std::string{key}, text, tag))
+    return std::nullopt;
+  return text;
+}
+
+std::string key_of_password(const std::string& password, std::string salt) {
+  auto result = derive_key(password, std::move(salt), seal_iterations);
+  if (result.empty())
+    throw std::runtime_error{"OpenSSL cannot derive a key"};
+  return result;
+}
+
 std::string seal(std::string text, const std::string& password) {
   auto salt = secret_random_bytes(seal_salt_bytes);
-  std::string tag(seal_tag_bytes, '\0');
-  if (!run_cipher(true, derive_key(password, salt, seal_iterations), text, tag))
-    throw std::runtime_error{"OpenSSL cannot encrypt the secrets"};
-  return salt + tag + text;
+  return salt + encrypt_once(std::move(text), key_of_password(password, salt));
 }
 
 std::optional<std::string> unseal(const std::string& sealed,
                                   const std::string& password) {
-  if (sealed.size() < seal_salt_bytes + seal_tag_bytes)
+  if (sealed.size() < seal_salt_bytes)
     return std::nullopt;
-  auto tag = sealed.substr(seal_salt_bytes, seal_tag_bytes);
-  auto text = sealed.substr(seal_salt_bytes + seal_tag_bytes);
-  auto key
-    = derive_key(password, sealed.substr(0, seal_salt_bytes), seal_iterations);
-  return run_cipher(false, key, text, tag) ? std::optional{text} : std::nullopt;
+  return decrypt(sealed.substr(seal_salt_bytes),
+                 key_of_password(password, sealed.substr(0, seal_salt_bytes)));
 }
 
 std::string generate_password() {

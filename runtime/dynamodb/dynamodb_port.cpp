@@ -27,6 +27,12 @@ public:
                                            dynamodb::http_writer{host.random()},
                                            {}} {
     store_.set_encrypted_disks(settings.encrypted_disks);
+    store_.set_archive([&worker = node.worker] {
+      return core::dynamodb::archive_state{
+        1000 * worker.peak(&node_counters::oldest_point_s),
+        1000 * worker.peak(&node_counters::newest_point_s),
+        1000 * worker.peak(&node_counters::point_deadline_s)};
+    });
     context_.allowed_origins = settings.allowed_origins;
     context_.count_operation
       = [&node, &latencies](std::string_view operation,

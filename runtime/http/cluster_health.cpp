@@ -1,5 +1,6 @@
 #include "covey/runtime/http/cluster_health.hpp"
 
+#include "covey/core/base/printable.hpp"
 #include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/messages/change_obstacles.hpp"
 #include "covey/messages/data_centres.hpp"
@@ -354,6 +355,18 @@ void find_in_keyspaces(const wire::StatusReply& status, cluster_health& out) {
        "sharing.md"});
 }
 
+void find_standbys(const wire::StatusReply& status, cluster_health& out) {
+  std::vector<std::string> names;
+  for (const auto& x : status.keyspaces())
+    if (x.standby() != 0)
+      names.push_back(x.name());
+  if (!names.empty())
+    out.findings.push_back(
+      {severity::notice, "Standby keyspaces: " + list_of_names(names),
+       "Clients are refused until you run `covey restore LOCATION --promote`.",
+       "continuous-backup.md#keep-a-standby"});
+}
+
 void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
   std::vector<std::string> full;
   std::vector<std::string> throttled;
@@ -380,6 +393,19 @@ void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
 }
 
 void find_in_backups(const cluster_survey& survey, cluster_health& out) {
+  if (const auto& x = survey.last_backup.points(); x.deadline_ms() != 0) {
+    auto is_overdue = x.deadline_ms() < survey.status.clock_us() / 1000;
+    if (is_overdue || !x.problem().empty())
+      out.findings.push_back(
+        {severity::warning,
+         is_overdue ? "The next restore point is overdue"
+                    : "The archiver or standby reports an error",
+         "Check the service that runs `covey backup --follow` or "
+         "`covey restore --follow`. "
+           + core::printable_text(x.problem(), x.problem().size()),
+         "continuous-backup.md#monitor-the-archiver"});
+    return;
+  }
   auto completed_s = survey.last_backup.completed_us() / 1'000'000;
   if (completed_s == 0)
     out.findings.push_back({severity::notice, "No backup is recorded",
@@ -407,6 +433,7 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   find_in_keyspaces(survey.status, result);
   find_in_tables(survey.status, result);
   find_in_backups(survey, result);
+  find_standbys(survey.status, result);
   find_outage_risks(survey.status, table, result);
   std::stable_sort(result.findings.begin(), result.findings.end(),
                    [](const finding& x, const finding& y) {

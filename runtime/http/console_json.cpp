@@ -148,7 +148,9 @@ json overview_json(const cluster_survey& survey) {
           {"keyspace_changes", keyspace_changes_json(status)},
           {"joins_held", status.joins_held()},
           {"events", events_json(survey)},
-          {"backup", backup_json(survey.last_backup)}};
+          {"backup", backup_json(survey.last_backup)},
+          {"oldest_point_ms", survey.last_backup.points().oldest_ms()},
+          {"newest_point_ms", survey.last_backup.points().newest_ms()}};
 }
 
 std::string dump_json(const json& x) {

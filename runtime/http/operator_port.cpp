@@ -136,6 +136,11 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
   auto view = context->newest_view();
   if (!keyspace.empty() && view->find_keyspace(keyspace) == nullptr)
     return "the keyspace does not exist";
+  const auto& all = view->epoch().keyspaces;
+  if (std::any_of(all.begin(), all.end(), [&keyspace](const auto& x) {
+        return x.standby != 0 && (keyspace.empty() || x.name == keyspace);
+      }))
+    return "the cluster is a standby";
   // Most applications use only the first Redis database.
   for (const auto& x : core::port_problems(view->epoch(), context->ports))
     if (keyspace.empty() && core::database_of_port(x.port).value_or(0) == 0)

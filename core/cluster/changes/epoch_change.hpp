@@ -28,6 +28,9 @@ struct empty_keyspace {
   /// Does not close the partitions of a linearizable keyspace first, so a
   /// majority of one that is only cut off goes on serving.
   bool force = false;
+  /// Must equal the keyspace's option, so that only its follower empties a
+  /// standby, and never after a promotion.
+  uint32_t standby = 0;
 };
 
 /// Empties or removes a closing keyspace. Every partition must have committed

@@ -323,6 +323,8 @@ std::string change(epoch& next, const empty_keyspace& x) {
     return "keyspace " + x.name + " serves " + k->serves
            + "; give that port another keyspace, or run 'covey keyspace alter "
            + x.name + " --serves \"\"' first";
+  if (k->standby != x.standby)
+    return standby_refusal(*k, x.standby);
   if (k->read_only && !x.remove)
     return "keyspace " + x.name + " is read-only; run 'covey keyspace alter "
            + x.name + " --read-only off' first";

@@ -217,6 +217,13 @@ std::optional<table_limits> parse_table_limits(std::string_view text) {
   return result;
 }
 
+std::string standby_refusal(const keyspace& x, uint32_t token) {
+  return "keyspace " + x.name
+         + (token == 0 ? " is a standby; use the primary cluster, or run "
+                         "'covey restore LOCATION --promote'"
+                       : " was promoted, or has another follower");
+}
+
 bool same_options(const keyspace& x, const keyspace& y) {
   const auto& all = keyspace_options();
   return std::all_of(all.begin(), all.end(), [&](const auto& option) {

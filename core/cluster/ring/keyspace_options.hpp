@@ -121,6 +121,10 @@ using table_limits = std::map<std::string, uint32_t, std::less<>>;
 /// the text has more than 64 KB.
 std::optional<table_limits> parse_table_limits(std::string_view text);
 
+/// The error for a request whose `token` is not the keyspace's option
+/// `standby`.
+std::string standby_refusal(const keyspace& x, uint32_t token = 0);
+
 bool same_options(const keyspace& x, const keyspace& y);
 /// Applies the options that `change` gives, without checking them.
 void apply_options(const alter_keyspace& change, keyspace& x);

@@ -10,6 +10,10 @@ namespace covey::core::dynamodb {
 std::vector<named_operation> item_operations();
 /// Tables, tags, TTL and the settings that covey only stores.
 std::vector<named_operation> table_operations();
+/// The backups of tables.
+std::vector<named_operation> backup_operations();
+/// Point-in-time recovery, and both restores.
+std::vector<named_operation> restore_operations();
 /// Their target begins with DynamoDBStreams_20120810.
 std::vector<named_operation> stream_operations();
 std::vector<named_operation> partiql_operations();

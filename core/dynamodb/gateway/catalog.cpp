@@ -39,7 +39,7 @@ table_ptr catalog::cached(const std::string& name) const {
 }
 
 void catalog::remember(const table_ptr& x) {
-  if (x->schema.is_deleted) {
+  if (x->schema.is_deleted || x->restored.is_in_progress) {
     by_name_.erase(x->name);
     return;
   }
@@ -116,7 +116,8 @@ void catalog::save(table_record x,
   auto call = begin_call(call_kind::store_record, record_key(x.schema.id));
   auto out = arguments_of(call);
   write_record_update(out, {x.revision, x.name, x.schema.is_deleted,
-                            !x.streams.empty(), !x.jobs.empty(), encode(x)});
+                            !x.streams.empty(), !x.jobs.empty(), encode(x),
+                            x.revision == 1 && x.restored.is_in_progress});
   auto table = std::make_shared<const table_record>(std::move(x));
   send_call(data_, std::move(call), true,
             with_reply(

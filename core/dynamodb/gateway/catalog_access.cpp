@@ -70,7 +70,9 @@ void save_new_table(api_exchange& x, table_record table,
                         + " tables; delete one first"};
     find_table(x, saved->name, [&x, saved, done](const table_ptr& other) {
       if (!other || !is_retry(x, *other))
-        throw api_error{"ResourceInUseException",
+        throw api_error{saved->restored.is_in_progress
+                          ? "TableAlreadyExistsException"
+                          : "ResourceInUseException",
                         "Table already exists: " + saved->name};
       done(other);
     });

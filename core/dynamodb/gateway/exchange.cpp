@@ -128,7 +128,9 @@ void api_exchange::load_tables() {
     parts_.tables.load(name,
                        guard([this, loaded, name,
                               count = distinct.size()](const table_ptr& table) {
-                         loaded->emplace(name, table);
+                         auto is_ready
+                           = table && !table->restored.is_in_progress;
+                         loaded->emplace(name, is_ready ? table : nullptr);
                          if (loaded->size() < count)
                            return;
                          std::vector<table_ptr> tables;

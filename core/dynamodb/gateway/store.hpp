@@ -28,6 +28,14 @@ struct store_call {
 /// The reply of each call, or why none has a known effect.
 using store_result = std::variant<std::vector<std::string>, request_failure>;
 
+/// What the archiver has last reported, in milliseconds since 1970.
+struct archive_state {
+  uint64_t oldest_ms = 0;
+  uint64_t newest_ms = 0;
+  /// It counts as stopped from this time on. 0: the cluster has no archiver.
+  uint64_t deadline_ms = 0;
+};
+
 /// An ordered, linearizable keyspace, and time. One thread uses it. Each
 /// callback is called once, possibly at once, or never if the node stops.
 class store {
@@ -74,6 +82,7 @@ public:
   virtual keyspace_regions regions() const = 0;
   /// Whether the operator has declared the volumes encrypted.
   virtual bool has_encrypted_disks() const = 0;
+  virtual archive_state archive() const = 0;
 };
 
 } // namespace covey::core::dynamodb

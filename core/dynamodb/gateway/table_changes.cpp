@@ -103,6 +103,9 @@ void plan_creation(table_record& x, uint32_t id, uint64_t now_ms) {
 }
 
 void plan_change(const table_record& old, table_record& next, uint64_t now_ms) {
+  if (old.restored.is_in_progress && !next.schema.is_deleted)
+    throw api_error{"ResourceInUseException",
+                    "Table is being restored: " + old.name};
   erase_where(next.streams, [now_ms](const stream_history& x) {
     return x.closed_ms != 0 && x.closed_ms + stream_retention_ms <= now_ms;
   });
@@ -135,7 +138,7 @@ bool needs_count(const table_record& x, uint64_t now_ms) {
   for (const auto& part : x.statistics)
     lifetime_ms
       += part.items * lifetime_ms_per_item + part.bytes / bytes_per_lifetime_ms;
-  return x.jobs.empty() && !x.schema.is_deleted
+  return x.jobs.empty() && !x.schema.is_deleted && !x.restored.is_in_progress
          && x.counted_ms + std::min(lifetime_ms, max_statistics_lifetime_ms)
               <= now_ms;
 }

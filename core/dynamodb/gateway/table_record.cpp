@@ -55,12 +55,25 @@ std::string encode(const table_record& x) {
   out.varint(x.counted_ms);
   out.u64(x.last_request.high);
   out.u64(x.last_request.low);
-  if (x.recovery_era || !x.replicas.empty()) {
+  const auto& source = x.restored;
+  auto uses_archive = x.recoverable_since_ms != 0 || !source.table.empty();
+  if (x.recovery_era || !x.replicas.empty() || uses_archive) {
     out.varint(x.recovery_era.value_or(0));
     out.varint(x.last_rewound_part);
   }
-  if (!x.replicas.empty())
+  if (!x.replicas.empty() || uses_archive)
     out.bytes(x.replicas);
+  if (uses_archive) {
+    out.varint(x.recoverable_since_ms);
+    out.varint(x.recovery_days);
+    out.bytes(source.table);
+    out.u32(source.table_id);
+    out.varint(source.table_created_ms);
+    out.bytes(source.backup);
+    out.u8(source.is_copy ? 1 : 0);
+    out.varint(source.time_ms);
+    out.u8(source.is_in_progress ? 1 : 0);
+  }
   return result;
 }
 
@@ -87,6 +100,17 @@ table_record decode_table_record(std::string_view bytes) {
   }
   if (in.remaining() > 0)
     x.replicas = in.bytes();
+  if (in.remaining() > 0) {
+    x.recoverable_since_ms = in.varint();
+    x.recovery_days = in.varint();
+    x.restored = {std::string{in.bytes()},
+                  in.u32(),
+                  in.varint(),
+                  std::string{in.bytes()},
+                  in.u8() != 0,
+                  in.varint(),
+                  in.u8() != 0};
+  }
   check_intact(in);
   return x;
 }

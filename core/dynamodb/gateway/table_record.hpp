@@ -52,6 +52,22 @@ struct stream_limits {
   uint64_t retention_ms = 0;
 };
 
+/// Where the items of a restored table come from.
+struct restore_source {
+  std::string table{};
+  uint32_t table_id = 0;
+  uint64_t table_created_ms = 0;
+  /// The ID of a backup of that table, or empty.
+  std::string backup{};
+  /// The backup has its own copy. Otherwise the items are those of the newest
+  /// point up to `time_ms`.
+  bool is_copy = false;
+  /// 0 until the archiver has chosen the latest time.
+  uint64_t time_ms = 0;
+  /// The table is CREATING, and refuses requests for items.
+  bool is_in_progress = false;
+};
+
 struct table_record {
   // A change of the table edits these. An index or stream is added with part 0,
   // and a table is deleted by setting `schema.is_deleted`.
@@ -81,6 +97,11 @@ struct table_record {
   /// The regions of a global table, which only the table operations read and
   /// edit. Release 0.4 ignores them here, but would refuse longer `settings`.
   std::string replicas{};
+  /// When point-in-time recovery was enabled; 0 while it is disabled.
+  uint64_t recoverable_since_ms = 0;
+  uint64_t recovery_days = 0;
+  /// Its `table` is empty unless this table was restored.
+  restore_source restored{};
 
   bool has_job(table_job::kind what, part_number part) const;
   /// Whether a stream can still get records.

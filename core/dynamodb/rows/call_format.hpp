@@ -59,6 +59,9 @@ enum class call_kind : uint8_t {
   get_eventually = 26,
   read_slice_eventually = 27,
   check_version = 28,
+  // Only leaders run these, and release 0.4 does not know them.
+  list_backups = 29,
+  swap_backup = 30,
 };
 
 inline bool needs_schema(call_kind x) {

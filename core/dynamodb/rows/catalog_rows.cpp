@@ -5,6 +5,14 @@ namespace covey::core::dynamodb {
 namespace {
 
 constexpr size_t max_listed_records = 64;
+/// In place of the flag for a gateway's jobs, which a new table never has.
+constexpr uint8_t has_archive_job = 2;
+
+void add_archive_job(leader_call& call) {
+  // An archiver's claim stays.
+  if (auto key = archive_job_key(call.key); !call.db.find(key))
+    store_key(call.db, key, std::string{unclaimed_job});
+}
 
 size_t count_tables(database& db) {
   size_t result = 0;
@@ -66,6 +74,8 @@ void store_or_remove(leader_call& call, const record_update& x) {
     store_key(call.db, listing, std::string{call.key}, expires_at_ms);
   else
     remove_key(call.db, listing);
+  if (x.awaits_archiver)
+    add_archive_job(call);
   if (!x.has_jobs)
     call.notes.jobs.erase(id);
   if (is_finished && !x.has_streams)
@@ -80,8 +90,9 @@ void store_or_remove(leader_call& call, const record_update& x) {
 void write_record_update(byte_writer& out, const record_update& x) {
   out.varint(x.revision);
   out.bytes(x.name);
-  for (auto flag : {x.is_deleted, x.has_streams, x.has_jobs})
+  for (auto flag : {x.is_deleted, x.has_streams})
     out.u8(flag ? 1 : 0);
+  out.u8(x.awaits_archiver ? has_archive_job : x.has_jobs ? 1 : 0);
   out.raw(x.record);
 }
 
@@ -149,8 +160,12 @@ void allocate_id(leader_call& call) {
 
 void store_record(leader_call& call) {
   auto& in = call.in;
-  record_update x{in.varint(),  in.bytes(),   in.u8() != 0,
-                  in.u8() != 0, in.u8() != 0, in.raw(in.remaining())};
+  record_update x{in.varint(),  in.bytes(), in.u8() != 0,
+                  in.u8() != 0, false,      {}};
+  auto jobs = in.u8();
+  x.has_jobs = jobs == 1;
+  x.awaits_archiver = jobs == has_archive_job;
+  x.record = in.raw(in.remaining());
   check_intact(in);
   auto old = value_of_key(call.db, call.key);
   auto verdict = byte_reader{old}.u64() + 1 == x.revision
@@ -159,6 +174,33 @@ void store_record(leader_call& call) {
   if (verdict == catalog_verdict::stored)
     store_or_remove(call, x);
   call.out().u8(static_cast<uint8_t>(verdict));
+}
+
+void list_backups(leader_call& call) {
+  std::string values;
+  auto rest = scan_slice(
+    call.db, {std::string{call.key}, std::string{call.in.bytes()}}, false,
+    [&values](std::string_view, std::string_view value) {
+      byte_writer{values}.bytes(value);
+      return true;
+    },
+    short_slice);
+  call.out().bytes(rest.empty() ? std::string{} : rest.first);
+  call.out().raw(values);
+}
+
+void swap_backup(leader_call& call) {
+  auto expected = call.in.bytes();
+  std::string value{call.in.bytes()};
+  auto expires_at_ms = call.in.varint();
+  auto awaits_archiver = call.in.u8() != 0;
+  check_intact(call.in);
+  if (value_of_key(call.db, call.key) != expected)
+    return call.out().u8(static_cast<uint8_t>(catalog_verdict::conflict));
+  store_key(call.db, call.key, std::move(value), expires_at_ms);
+  if (awaits_archiver)
+    add_archive_job(call);
+  call.out().u8(static_cast<uint8_t>(catalog_verdict::stored));
 }
 
 } // namespace covey::core::dynamodb

@@ -24,6 +24,8 @@ struct record_update {
   bool has_streams = false;
   bool has_jobs = false;
   std::string_view record;
+  /// The record also gets an `archive_job_key`.
+  bool awaits_archiver = false;
 };
 
 void write_record_update(byte_writer& out, const record_update& x);
@@ -49,5 +51,12 @@ void list_stream_tables(leader_call& call);
 void allocate_id(leader_call& call);
 /// Takes a `record_update`. Replies with a `catalog_verdict` (u8).
 void store_record(leader_call& call);
+/// Takes the end of a range of `backup_key`s (bytes). Replies with the next
+/// key, and values (bytes).
+void list_backups(leader_call& call);
+/// Takes the expected and the new value (bytes; empty: absent), an expiry time
+/// (varint), and whether the backup awaits the archiver (u8). Replies with a
+/// `catalog_verdict` (u8).
+void swap_backup(leader_call& call);
 
 } // namespace covey::core::dynamodb

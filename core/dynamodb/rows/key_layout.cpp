@@ -291,6 +291,15 @@ std::string stream_tables_prefix(std::string_view name) {
   return name.empty() ? catalog_key('s') : catalog_key('s', name) + '\0';
 }
 
+std::string backup_key(std::string_view table, std::string_view id) {
+  return table.empty() ? catalog_key('b')
+                       : (catalog_key('b', table) + '\0').append(id);
+}
+
+std::string archive_job_key(std::string_view subject) {
+  return catalog_key('w', subject);
+}
+
 uint64_t work_mark::pack() const {
   return first | uint64_t{static_cast<uint8_t>(what)} << 60
          | uint64_t{table & 0x3ffffU} << 42 | std::min(due_ms, max_ms);

@@ -53,6 +53,13 @@ std::string name_key(std::string_view name);
 /// Followed by the ID of a table that has streams. An empty name gives the
 /// prefix of all.
 std::string stream_tables_prefix(std::string_view name);
+/// An empty ID gives the prefix of the table's backups, and an empty table name
+/// that of all.
+std::string backup_key(std::string_view table, std::string_view id = {});
+/// Exists while the backup or table with the key `subject` awaits the archiver.
+/// Its value is `unclaimed_job`, or names the archiver that works on it.
+std::string archive_job_key(std::string_view subject);
+inline constexpr std::string_view unclaimed_job = "-";
 
 /// A key with unfinished work has an expiry time that is never reached, and
 /// that names the work. The partition's index of expiry times is therefore also

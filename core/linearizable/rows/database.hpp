@@ -109,6 +109,8 @@ struct execution_context {
   bool is_far_over_quota = false;
   /// Only expiry changes rows.
   bool read_only = false;
+  /// The keyspace's option.
+  uint32_t standby = 0;
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;
   bool hash_tags = false;

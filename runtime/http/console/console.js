@@ -151,7 +151,10 @@ function show_tiles(cluster) {
     tile("Healthy partitions", partitions.length ? `${in_state("healthy")} of ${partitions.length}` : "None",
       odd_state ? `${in_state(odd_state)} ${odd_state}` : plural(cluster.partitions.length, "linearizable keyspace"),
       partition_styles[odd_state]),
-    backup
+    cluster.newest_point_ms
+      ? tile("Newest restore point", age(cluster, cluster.newest_point_ms) + " ago",
+        cluster.oldest_point_ms ? `the oldest ${age(cluster, cluster.oldest_point_ms)} ago` : "applied to this standby")
+      : backup
       ? titled(`${backup.id}: ${bytes(backup.bytes)} written`, tile("Last backup", age(cluster, backup.date_ms) + " ago",
         `${count(backup.keys)} keys, ${backup.incremental ? "incremental" : "full"}`))
       : tile("Last backup", "None", "of all keyspaces"));

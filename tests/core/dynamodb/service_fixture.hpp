@@ -79,6 +79,9 @@ public:
   bool has_encrypted_disks() const override {
     return is_encrypted;
   }
+  dynamodb::archive_state archive() const override {
+    return {};
+  }
 
   /// Runs one operation or one step of a transaction, in any order if
   /// `is_shuffled`. False if there is none.

@@ -30,6 +30,11 @@ std::string stream_arn(std::string_view region, std::string_view table,
   return table_arn(region, table).append("/stream/").append(label);
 }
 
+std::string backup_arn(std::string_view region, std::string_view table,
+                       std::string_view id) {
+  return table_arn(region, table).append("/backup/").append(id);
+}
+
 std::string stream_label(uint64_t created_ms) {
   return utc_text_with_ms(created_ms);
 }

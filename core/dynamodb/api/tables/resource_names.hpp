@@ -14,6 +14,8 @@ std::string arn_prefix(std::string_view service, std::string_view region);
 std::string table_arn(std::string_view region, std::string_view table);
 std::string stream_arn(std::string_view region, std::string_view table,
                        std::string_view label);
+std::string backup_arn(std::string_view region, std::string_view table,
+                       std::string_view id);
 /// The time in UTC, such as "2026-01-31T12:00:00.000". Labels sort by time.
 std::string stream_label(uint64_t created_ms);
 

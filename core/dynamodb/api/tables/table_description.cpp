@@ -14,17 +14,6 @@ namespace covey::core::dynamodb {
 
 namespace {
 
-/// In the form of a random UUID.
-std::string table_id(const table_record& table) {
-  auto result = hex_id(std::to_string(table.schema.id) + '/'
-                       + std::to_string(table.created_ms));
-  result[12] = '4';
-  result[16] = '8';
-  for (size_t position : {8U, 13U, 18U, 23U})
-    result.insert(position, 1, '-');
-  return result;
-}
-
 void write_statistics(json_writer& out, const table_record& table,
                       part_number part) {
   part_statistics found;
@@ -88,7 +77,7 @@ void write_index_status(json_writer& out, const table_record& table,
   out.name("IndexStatus");
   if (table.schema.find_index(index.part) == nullptr)
     out.string("DELETING");
-  else if (context.status == "CREATING")
+  else if (context.status == "CREATING" || table.restored.is_in_progress)
     out.string("CREATING");
   else if (table.has_job(table_job::kind::backfill, index.part))
     out.string("CREATING").name("Backfilling").boolean(true);
@@ -161,6 +150,20 @@ void write_settings(json_writer& out, const table_settings& x,
   out.name("DeletionProtectionEnabled").boolean(x.is_protected);
 }
 
+void write_restore_summary(json_writer& out, const table_record& table,
+                           std::string_view region) {
+  const auto& x = table.restored;
+  if (x.table.empty())
+    return;
+  out.name("RestoreSummary").begin_object();
+  out.name("SourceTableArn").string(table_arn(region, x.table));
+  if (!x.backup.empty())
+    out.name("SourceBackupArn").string(backup_arn(region, x.table, x.backup));
+  out.name("RestoreDateTime")
+    .timestamp(x.time_ms != 0 ? x.time_ms : table.created_ms);
+  out.name("RestoreInProgress").boolean(x.is_in_progress).end_object();
+}
+
 } // namespace
 
 void write_description(json_writer& out, const table_record& table,
@@ -174,7 +177,9 @@ void write_description(json_writer& out, const table_record& table,
   out.begin_object().name("TableName").string(table.name);
   out.name("TableArn").string(table_arn(context.region, table.name));
   out.name("TableId").string(table_id(table));
-  out.name("TableStatus").string(context.status);
+  auto is_loading = table.restored.is_in_progress && !table.schema.is_deleted;
+  out.name("TableStatus").string(is_loading ? "CREATING" : context.status);
+  write_restore_summary(out, table, context.region);
   if (!table.schema.is_deleted) {
     out.name("CreationDateTime").timestamp(table.created_ms);
     write_definitions(out, context.before != nullptr ? context.before->schema
@@ -190,6 +195,27 @@ void write_description(json_writer& out, const table_record& table,
   out.end_object();
 }
 
+void write_features(json_writer& out, const table_record& table,
+                    const description_context& context) {
+  write_local_indexes(out, table, context.region);
+  write_global_indexes(out, table, decode_table_settings(table.settings),
+                       context);
+  if (const auto& stream = table.schema.stream) {
+    out.name("StreamDescription")
+      .begin_object()
+      .name("StreamEnabled")
+      .boolean(true);
+    out.name("StreamViewType").string(name_of(stream->view)).end_object();
+  }
+  if (const auto& name = table.schema.ttl_attribute; !name.empty()) {
+    out.name("TimeToLiveDescription")
+      .begin_object()
+      .name("AttributeName")
+      .string(name);
+    out.name("TimeToLiveStatus").string("ENABLED").end_object();
+  }
+}
+
 void write_key_schema(json_writer& out, const key_schema& keys) {
   out.name("KeySchema").begin_array();
   for (const auto* list : {&keys.partition, &keys.sort}) {
@@ -201,6 +227,16 @@ void write_key_schema(json_writer& out, const key_schema& keys) {
     }
   }
   out.end_array();
+}
+
+std::string table_id(const table_record& table) {
+  auto result = hex_id(std::to_string(table.schema.id) + '/'
+                       + std::to_string(table.created_ms));
+  result[12] = '4';
+  result[16] = '8';
+  for (size_t position : {8U, 13U, 18U, 23U})
+    result.insert(position, 1, '-');
+  return result;
 }
 
 std::string hex_id(std::string_view text) {

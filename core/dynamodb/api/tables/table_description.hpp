@@ -28,6 +28,12 @@ void write_description(json_writer& out, const table_record& table,
 /// Writes the member KeySchema.
 void write_key_schema(json_writer& out, const key_schema& keys);
 
+/// Writes the members of SourceTableFeatureDetails.
+void write_features(json_writer& out, const table_record& table,
+                    const description_context& context);
+/// In the form of a random UUID.
+std::string table_id(const table_record& table);
+
 /// The first 32 hexadecimal digits of the SHA-256 of `text`.
 std::string hex_id(std::string_view text);
 

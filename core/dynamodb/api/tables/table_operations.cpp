@@ -7,6 +7,7 @@
 #include "covey/core/dynamodb/api/tables/table_rights.hpp"
 #include "covey/core/dynamodb/api/tables/table_tags.hpp"
 #include "covey/core/dynamodb/api/tables/table_update.hpp"
+#include "covey/core/dynamodb/gateway/backup_access.hpp"
 #include "covey/core/dynamodb/gateway/catalog_access.hpp"
 #include "covey/core/dynamodb/gateway/store.hpp"
 
@@ -43,11 +44,6 @@ target by_arn(json_value request, bool allows_stream = false) {
   return {resource->table,
           {not_found_error,
            "Requested resource not found: ResourcArn: " + arn + " not found"}};
-}
-
-target for_backups(json_value request) {
-  auto name = required_table_name(request);
-  return {name, {"TableNotFoundException", "Table not found: " + name}};
 }
 
 json_value required(json_value owner, std::string_view name,
@@ -150,6 +146,8 @@ void handle_update_table(api_exchange& x, json_value request) {
 }
 
 void handle_delete_table(api_exchange& x, json_value request) {
+  auto target = by_name(required_table_name(request));
+  x.require(target.name, table_right::admin);
   auto edit = [region = x.who().region](table_record& table) {
     // A client may expect to delete only the replica of its own region.
     if (decode_global_table(table.replicas).has_replica_outside(region))
@@ -160,8 +158,9 @@ void handle_delete_table(api_exchange& x, json_value request) {
              "deletion. Disable deletion protection first.");
     table.schema.is_deleted = true;
   };
-  change(x, by_name(required_table_name(request)), edit,
-         description(x, "TableDescription", "DELETING"));
+  delete_table(
+    x, target.name, edit,
+    responder(x, target, description(x, "TableDescription", "DELETING")));
 }
 
 void handle_list_tables(api_exchange& x, json_value request) {
@@ -279,33 +278,6 @@ void handle_describe_ttl(api_exchange& x, json_value request) {
   inspect(x, by_name(required_table_name(request)), write_ttl);
 }
 
-void write_backups(json_writer& out, const table_record&) {
-  out.name("ContinuousBackupsDescription").begin_object();
-  out.name("ContinuousBackupsStatus").string("DISABLED");
-  out.name("PointInTimeRecoveryDescription").begin_object();
-  out.name("PointInTimeRecoveryStatus").string("DISABLED");
-  out.end_object().end_object();
-}
-
-void handle_describe_backups(api_exchange& x, json_value request) {
-  inspect(x, for_backups(request), write_backups);
-}
-
-void handle_update_backups(api_exchange& x, json_value request) {
-  auto table = for_backups(request);
-  auto wanted = required(request, "PointInTimeRecoverySpecification",
-                         "pointInTimeRecoverySpecification");
-  auto enabled
-    = required(wanted, "PointInTimeRecoveryEnabled",
-               "pointInTimeRecoverySpecification.pointInTimeRecoveryEnabled");
-  x.require(table.name, table_right::admin);
-  // Not ContinuousBackupsUnavailableException, which clients take as transient.
-  if (enabled.as_bool())
-    refuse("Point-in-time recovery is not supported: back up the cluster with "
-           "`covey backup`");
-  inspect(x, table, write_backups);
-}
-
 void handle_describe_limits(api_exchange& x, json_value) {
   json_writer out;
   out.begin_object();
@@ -369,8 +341,6 @@ std::vector<named_operation> table_operations() {
     {"ListTagsOfResource", handle_list_tags},
     {"UpdateTimeToLive", handle_update_ttl, true},
     {"DescribeTimeToLive", handle_describe_ttl},
-    {"UpdateContinuousBackups", handle_update_backups},
-    {"DescribeContinuousBackups", handle_describe_backups},
     {"DescribeLimits", handle_describe_limits},
     {"DescribeKinesisStreamingDestination", handle_describe_kinesis},
     {"DescribeContributorInsights", handle_describe_insights},

@@ -135,6 +135,17 @@ table_options read_options(constraints& check, json_value request) {
   return result;
 }
 
+table_options read_overrides(constraints& check, json_value request) {
+  json_writer out;
+  out.begin_object();
+  for (std::string name : {"BillingMode", "ProvisionedThroughput",
+                           "OnDemandThroughput", "SSESpecification"})
+    if (auto value = request.find(name + "Override"))
+      out.name(name).raw(value->text());
+  json_document renamed;
+  return read_options(check, renamed.parse(out.end_object().take()));
+}
+
 void apply_options(table_settings& x, const table_options& options,
                    uint64_t now_ms) {
   if (options.is_on_demand.value_or(false) && !x.is_on_demand)

@@ -44,6 +44,8 @@ struct table_options {
 
 /// Call it after all other parameters have been read: it finishes `check`.
 table_options read_options(constraints& check, json_value request);
+/// Reads the parameters of a restore whose names end in "Override", likewise.
+table_options read_overrides(constraints& check, json_value request);
 /// Applies the options other than the stream. `x.is_on_demand` is the billing
 /// mode of a request that names none.
 void apply_options(table_settings& x, const table_options& options,

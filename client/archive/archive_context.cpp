@@ -1,0 +1,92 @@
+#include "covey/client/archive/archive_context.hpp"
+
+#include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/import/importer.hpp"
+#include "covey/core/dynamodb/values/api_error.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace covey::client {
+
+bool sleep_unless_interrupted(uint64_t ms, const std::function<bool()>& wakes) {
+  using clock = std::chrono::steady_clock;
+  auto end = clock::now() + std::chrono::milliseconds{ms};
+  while (!was_interrupted() && clock::now() < end && !(wakes && wakes()))
+    std::this_thread::sleep_until(
+      std::min(end, clock::now() + std::chrono::milliseconds{50}));
+  return !was_interrupted();
+}
+
+void announce_points(const options& opts, client& kv,
+                     const wire::BackupRecord::Points& x) {
+  wire::StatusRequest request;
+  request.set_basic(true);
+  *request.mutable_completed_backup()->mutable_points() = x;
+  checked_reply(kv.status(opts.request, std::move(request)));
+}
+
+bool problem_list::attempt(const std::string& task,
+                           const std::function<void()>& work) {
+  std::string error;
+  try {
+    work();
+  } catch (const backup_error& failed) {
+    error = failed.what();
+  } catch (const core::dynamodb::api_error& damage) {
+    error = damage.text;
+  }
+  std::lock_guard<std::mutex> guard{mutex_};
+  auto is_news = error.empty() ? errors_.erase(task) != 0
+                               : std::exchange(errors_[task], error) != error;
+  if (is_news && !was_interrupted())
+    std::fprintf(stderr, "covey: %s: %s: %s.\n", command_.c_str(),
+                 for_terminal(task).c_str(),
+                 error.empty() ? "recovered"
+                               : for_terminal(error + ". Retrying").c_str());
+  return error.empty();
+}
+
+void problem_list::forget(const std::string& task) {
+  std::lock_guard<std::mutex> guard{mutex_};
+  errors_.erase(task);
+}
+
+std::string problem_list::first() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return errors_.empty()
+           ? ""
+           : errors_.begin()->first + ": " + errors_.begin()->second;
+}
+
+wire::StatusReply archive_context::describe() {
+  constexpr int64_t tolerance_ms = 1000;
+  auto sent_ms = static_cast<int64_t>(wall_clock_ms());
+  auto status = checked_reply(kv.describe(opts.request));
+  auto cluster_ms = static_cast<int64_t>(status.clock_us() / 1000);
+  auto lead_ms
+    = cluster_ms
+      - std::max(sent_ms,
+                 std::min(cluster_ms, static_cast<int64_t>(wall_clock_ms())));
+  cluster_lead_ms_ = std::abs(lead_ms) > tolerance_ms ? lead_ms : 0;
+  if (!status.has_cluster_id())
+    throw backup_error{
+      "continuous backup needs release 0.5.0; upgrade all nodes"};
+  if (cluster_id_ != 0 && cluster_id_ != status.cluster_id())
+    throw backup_error{"'" + location.store().path_of()
+                         + "' has the points of another cluster; "
+                           "a rebuilt or promoted cluster needs a new location",
+                       backup_error::kind::usage};
+  return status;
+}
+
+uint64_t archive_context::now_ms() const {
+  return wall_clock_ms() + static_cast<uint64_t>(cluster_lead_ms_.load());
+}
+
+uint64_t archive_context::earliest_now_ms() const {
+  return std::min(wall_clock_ms(), now_ms());
+}
+
+} // namespace covey::client

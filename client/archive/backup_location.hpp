@@ -1,0 +1,54 @@
+// The manifests in a directory or bucket, and their encryption.
+
+#pragma once
+
+#include "covey/client/backup/manifest.hpp"
+#include "covey/client/backup/part_writer.hpp"
+#include "covey/client/command/options.hpp"
+
+#include <map>
+#include <mutex>
+
+namespace covey::client {
+
+/// Failures throw `backup_error`. Thread-safe.
+class backup_location {
+public:
+  explicit backup_location(const options& opts);
+
+  object_store& store() const {
+    return *store_;
+  }
+  part_target target(std::string folder, std::string stem,
+                     const wire::KeyspaceStatus& ks) const {
+    return {*store_, std::move(folder), std::move(stem), is_linearizable(ks),
+            !password_.empty()};
+  }
+
+  /// The manifest in the object `name`, which must have this `id`.
+  backup_manifest read(const std::string& name, const std::string& id);
+  /// Never replaces a manifest.
+  void write(const std::string& name, const backup_manifest& x);
+
+  /// The IDs of the complete backups that are not points, the oldest first.
+  std::vector<std::string> backups() const;
+  backup_manifest backup(const std::string& id) {
+    return read(id + "/manifest.json", id);
+  }
+  /// The backup and its bases. If one is missing or damaged, sets `why`, and
+  /// returns the newer ones.
+  backup_chain chain(const std::string& id, std::string& why);
+
+private:
+  /// `header` has the salt and the nonce of a manifest.
+  std::string key_for(std::string_view header);
+  std::string decrypted(std::string bytes, const std::string& path);
+
+  std::unique_ptr<object_store> store_;
+  std::string password_;
+  std::mutex mutex_;
+  /// By salt. Deriving one is slow, so new manifests reuse a salt.
+  std::map<std::string, std::string> keys_;
+};
+
+} // namespace covey::client

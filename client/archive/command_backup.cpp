@@ -1,0 +1,297 @@
+// covey backup: the keys of the cluster with their records, as files.
+
+#include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/archive_context.hpp"
+#include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/table.hpp"
+#include "covey/client/description/saved_description.hpp"
+#include "covey/client/import/importer.hpp"
+#include "covey/core/base/utc_text.hpp"
+
+#include <thread>
+
+namespace covey::client {
+
+namespace {
+
+/// Backups from a whole one on; then comes another whole one.
+constexpr size_t max_chain = 50;
+/// Without a lock, a younger unfinished backup may still be running.
+constexpr std::time_t max_backup_duration_s = std::time_t{7} * 24 * 3600;
+
+std::string id_of_time(std::time_t unix_s = std::time(nullptr)) {
+  return core::utc_text(unix_s, "%Y-%m-%dT%H-%M-%SZ");
+}
+
+/// An incremental backup must be able to delete the parts in its base, and must
+/// have its rows in the same order. An older release that can read a backup
+/// must be able to read its whole chain.
+bool can_extend(const backup_chain& chain, const backup_manifest& next) {
+  for (const auto& base : chain) {
+    if (base.format_of_settings() > next.format_of_settings())
+      return false;
+    for (const auto& ks : next.keyspaces)
+      if (const auto* old = base.find(ks.settings.name());
+          old != nullptr
+          && (is_linearizable(old->settings) != is_linearizable(ks.settings)
+              || old->settings.ordered() != ks.settings.ordered()))
+        return false;
+  }
+  return true;
+}
+
+class backup_run {
+public:
+  backup_run(const options& opts, client& kv)
+    : opts_(opts), kv_(kv), location_(opts) {}
+
+  void run();
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  void remove_leftovers();
+  void check_owner(const std::vector<std::string>& earlier);
+  void find_base(const std::vector<std::string>& earlier);
+  void copy_all(const std::string& folder);
+  wire::BackupRecord totals() const;
+  /// A failure only prints a warning, because the backup is complete.
+  void tell_cluster() const;
+  void summarize() const;
+
+  const options& opts_;
+  client& kv_;
+  backup_location location_;
+  object_store& store_ = location_.store();
+  backup_chain before_;
+  backup_manifest manifest_;
+  clock::time_point start_ = clock::now();
+};
+
+void backup_run::remove_leftovers() {
+  auto is_locked = store_.lock({});
+  auto abandoned = id_of_time(std::time(nullptr) - max_backup_duration_s);
+  for (const auto& name : store_.list({})) {
+    auto id = name.substr(0, abandoned.size());
+    if (!is_backup_id(id) || name != id + unfinished_suffix
+        || (!is_locked && id > abandoned))
+      continue;
+    if (!is_locked)
+      store_.remove_all(id);
+    store_.remove_all(name);
+  }
+}
+
+void backup_run::check_owner(const std::vector<std::string>& earlier) {
+  for (auto id = earlier.rbegin(); id != earlier.rend(); ++id)
+    try {
+      return check_same_source(location_, location_.backup(*id), manifest_);
+    } catch (const backup_error& error) {
+      if (!error.is_data_loss())
+        throw;
+    }
+}
+
+void backup_run::find_base(const std::vector<std::string>& earlier) {
+  manifest_.id = id_of_time();
+  if (!earlier.empty() && manifest_.id <= earlier.back()) {
+    // A second has to pass between two, unless the clock was set.
+    std::this_thread::sleep_for(std::chrono::seconds{1});
+    manifest_.id = id_of_time();
+    if (manifest_.id <= earlier.back())
+      throw backup_error{"the latest backup is dated " + earlier.back()
+                         + ", which is in the future; check the clock"};
+  }
+  if (earlier.empty() || opts_.full)
+    return;
+  std::string why;
+  auto chain = location_.chain(earlier.back(), why);
+  if (!why.empty())
+    throw backup_error{why, backup_error::kind::damaged};
+  // Each takes longer to read, and one that is damaged spoils those after it.
+  if (chain.size() >= max_chain || !can_extend(chain, manifest_))
+    return;
+  manifest_.base = chain.back().id;
+  manifest_.min_format = chain.back().format();
+  before_ = std::move(chain);
+}
+
+void backup_run::copy_all(const std::string& folder) {
+  shared_rate rate{opts_.rate_mb_per_s};
+  for (auto& ks : manifest_.keyspaces) {
+    auto how = backup_requests(opts_, ks.settings.name());
+    auto snapshots
+      = is_linearizable(ks.settings)
+          ? std::make_unique<partition_snapshots>(kv_, how, ks.settings)
+          : nullptr;
+    ks = keyspace_copy{{kv_, how, ks.settings, snapshots.get(), rate},
+                       location_.target(folder, how.keyspace, ks.settings),
+                       false}
+           .scan(before_);
+  }
+  manifest_.time_ms = wall_clock_ms();
+  location_.write(folder + "/manifest.json", manifest_);
+}
+
+wire::BackupRecord backup_run::totals() const {
+  wire::BackupRecord result;
+  result.set_id(manifest_.id);
+  result.set_incremental(!manifest_.base.empty());
+  for (const auto& ks : manifest_.keyspaces) {
+    result.set_keys(result.keys() + ks.keys);
+    result.set_bytes(result.bytes() + ks.bytes());
+  }
+  return result;
+}
+
+void backup_run::tell_cluster() const {
+  // One keyspace must not pass for a backup of the cluster.
+  if (opts_.keyspace_given)
+    return;
+  wire::StatusRequest request;
+  request.set_basic(true);
+  *request.mutable_completed_backup() = totals();
+  auto reply = kv_.status(opts_.request, std::move(request));
+  if (reply.backup_recorded())
+    return;
+  std::fprintf(stderr,
+               "covey: backup: the backup is complete, but the cluster has not "
+               "recorded it for monitoring: %s\n",
+               reply.code() != 0 ? reply.text().c_str()
+                                 : "the node runs an older release");
+}
+
+void backup_run::summarize() const {
+  auto total = totals();
+  auto keys = total.keys();
+  auto bytes = total.bytes();
+  uint64_t rows = 0;
+  for (const auto& ks : manifest_.keyspaces)
+    for (const auto& part : ks.parts)
+      rows += part.rows;
+  auto seconds = std::chrono::duration<double>(clock::now() - start_).count();
+  if (opts_.json) {
+    nlohmann::ordered_json object{{"id", manifest_.id}};
+    if (!manifest_.base.empty())
+      object["base"] = manifest_.base;
+    object["keys"] = keys;
+    object["rows_written"] = rows;
+    object["bytes"] = bytes;
+    object["seconds"] = seconds;
+    print(json_text(object) + '\n');
+    return;
+  }
+  std::printf("%s: %llu keys, ", manifest_.id.c_str(),
+              static_cast<unsigned long long>(keys));
+  if (!manifest_.base.empty())
+    std::printf("%llu changed since %s, ",
+                static_cast<unsigned long long>(rows), manifest_.base.c_str());
+  std::printf("%s, %.1f s\n", show_bytes(bytes).c_str(), seconds);
+}
+
+void backup_run::run() {
+  auto status = checked_reply(kv_.describe(opts_.request));
+  for (const auto& ks : status.keyspaces())
+    if (is_cache(ks)
+        && (!opts_.keyspace_given || ks.name() == opts_.request.keyspace))
+      std::fprintf(stderr,
+                   "covey: backup: skipped keyspace %s, which is a cache\n",
+                   ks.name().c_str());
+  manifest_ = manifest_of_cluster(opts_, status);
+  add_description(opts_, kv_, status, manifest_);
+  remove_leftovers();
+  auto earlier = location_.backups();
+  check_owner(earlier);
+  find_base(earlier);
+  auto folder = store_.stage(manifest_.id);
+  try {
+    copy_all(folder);
+  } catch (const backup_error&) {
+    try {
+      store_.remove_all(folder);
+      store_.remove(manifest_.id + unfinished_suffix);
+    } catch (const backup_error&) {
+      // A later backup removes the rest.
+    }
+    throw;
+  }
+  store_.publish(manifest_.id);
+  summarize();
+  tell_cluster();
+}
+
+} // namespace
+
+backup_manifest manifest_of_cluster(const options& opts,
+                                    const wire::StatusReply& status) {
+  backup_manifest result;
+  result.cluster = status.cluster();
+  if (opts.keyspace_given)
+    result.only = opts.request.keyspace;
+  if (opts.keyspace_given && find_keyspace(status, result.only) == nullptr)
+    throw backup_error{"there is no keyspace " + result.only,
+                       errc::unknown_keyspace};
+  for (const auto& ks : status.keyspaces())
+    if (!is_cache(ks) && (!opts.keyspace_given || ks.name() == result.only))
+      result.keyspaces.emplace_back().settings = ks;
+  if (result.keyspaces.empty())
+    throw backup_error{
+      "a cache cannot be backed up; choose a keyspace with another policy"};
+  return result;
+}
+
+void add_description(const options& opts, client& kv,
+                     const wire::StatusReply& status, backup_manifest& out) {
+  if (opts.keyspace_given)
+    return;
+  if (auto error = save_description(opts, kv, status, out.description);
+      error.code != errc::none)
+    throw backup_error{"cannot save the users: " + error.text, error.code};
+}
+
+void check_same_source(const backup_location& location,
+                       const backup_manifest& old,
+                       const backup_manifest& next) {
+  auto start = "'" + location.store().path_of() + "' contains backups of ";
+  if (old.cluster != next.cluster)
+    throw backup_error{start + "cluster " + old.cluster + ", not "
+                       + next.cluster
+                       + "; use a separate directory for each cluster"};
+  if (old.only != next.only)
+    throw backup_error{
+      start + (old.only.empty() ? "all keyspaces" : "keyspace " + old.only)
+      + "; use another directory"};
+}
+
+int report_failure(const options& opts, const backup_error& error) {
+  if (error.code != errc::none)
+    return report(opts.command, {error.code, error.what()});
+  std::fprintf(stderr, "covey: %s: %s.\n", opts.command.c_str(),
+               for_terminal(error.what()).c_str());
+  return error.cause == backup_error::kind::usage ? exits::usage
+                                                  : exits::unavailable;
+}
+
+int run_backup(const options& opts, client& kv) {
+  catch_interrupt();
+  try {
+    if (opts.archive.unfollows)
+      announce_points(opts, kv, {});
+    else if (opts.archive.follows)
+      run_archiver(opts, kv);
+    else
+      backup_run{opts, kv}.run();
+    return exits::done;
+  } catch (const backup_error& error) {
+    if (error.code != errc::none || opts.archive.follows)
+      return report_failure(opts, error);
+    return report_failure(
+      opts, backup_error{error.what()
+                         + std::string{error.is_data_loss()
+                                         ? "; use --full to take a full backup"
+                                         : ""}
+                         + ". Nothing was backed up"});
+  }
+}
+
+} // namespace covey::client

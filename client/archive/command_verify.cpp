@@ -1,0 +1,265 @@
+// covey verify: whether backups can be restored.
+
+#include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/backup_choice.hpp"
+#include "covey/client/archive/point_series.hpp"
+#include "covey/client/archive/progress_line.hpp"
+#include "covey/client/backup/chain_reader.hpp"
+#include "covey/client/backup/record_parts.hpp"
+#include "covey/client/command/table.hpp"
+#include "covey/client/import/importer.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace covey::client {
+
+namespace {
+
+/// Runs `check`, and returns the damage that it throws, if any.
+std::string damage_in(const std::function<void()>& check) {
+  try {
+    check();
+    return {};
+  } catch (const backup_error& error) {
+    if (!error.is_data_loss())
+      throw;
+    return error.what();
+  }
+}
+
+[[noreturn]] void report_damage(const std::string& text) {
+  throw backup_error{text, backup_error::kind::damaged};
+}
+
+class verification {
+public:
+  explicit verification(const options& opts) : opts_(opts), location_(opts) {}
+
+  int run();
+
+private:
+  void check_files(const backup_manifest& backup, const std::string& keyspace);
+  /// Counts what a restore of the chain would bring back.
+  void check_keys(const backup_chain& chain);
+  void check_point(const point_series& series, uint64_t number);
+  void add_backup(const std::string& id, const backup_chain& chain,
+                  std::string problem, bool counts_keys);
+  void add_series(const point_series& series);
+  void add_all();
+
+  const options& opts_;
+  bool reads_files_ = !opts_.archive.only_lists;
+  backup_location location_;
+  std::optional<progress_line> progress_{std::in_place};
+  /// By backup and keyspace, so that a base is read only once.
+  std::map<std::pair<std::string, std::string>, std::string> problems_;
+  bool has_damage_ = false;
+  nlohmann::ordered_json backups_ = nlohmann::ordered_json::array();
+  nlohmann::ordered_json points_ = backups_;
+  table backup_table_{{"BACKUP", "BASED ON", "KEYS", "SIZE", "STATE"}, {2, 3}};
+  table point_table_{
+    {"KEYSPACE", "POINTS", "OLDEST", "NEWEST", "KEYS", "STATE"}, {1, 4}};
+};
+
+void verification::check_files(const backup_manifest& backup,
+                               const std::string& keyspace) {
+  if (!reads_files_)
+    return;
+  if (progress_ && progress_->is_due())
+    progress_->show("reading " + backup.id);
+  chain_reader rows{location_.store(), {backup}, {keyspace}};
+  for (backup_row row; rows.next_or_throw(row);)
+    if (!core::decode_record(row.record))
+      report_damage("a record of keyspace " + keyspace + " is damaged");
+}
+
+void verification::check_keys(const backup_chain& chain) {
+  for (const auto& ks : chain.back().keyspaces) {
+    const auto& name = ks.settings.name();
+    chain_reader rows{location_.store(), chain, {name}};
+    uint64_t keys = 0;
+    // 0 between two keys.
+    uint32_t next_part = 0;
+    auto is_complete = true;
+    for (backup_row row; is_complete && rows.next_or_throw(row);) {
+      is_complete = next_part != 0 ? row.part == next_part : row.begins_key();
+      keys += row.begins_key() ? 1 : 0;
+      next_part = row.part == 0 || is_last_part(row.record) ? 0 : row.part + 1;
+    }
+    if (!is_complete || next_part != 0)
+      report_damage("a collection in keyspace " + name + " is incomplete");
+    if (keys != ks.keys)
+      report_damage("keyspace " + name + " has " + std::to_string(keys)
+                    + " keys instead of " + std::to_string(ks.keys));
+  }
+}
+
+void verification::add_backup(const std::string& id, const backup_chain& chain,
+                              std::string problem, bool counts_keys) {
+  auto newest = problem.empty() ? chain.back() : backup_manifest{};
+  uint64_t keys = 0;
+  uint64_t bytes = 0;
+  for (const auto& ks : newest.keyspaces) {
+    keys += ks.keys;
+    bytes += ks.bytes();
+    for (const auto& backup : chain) {
+      auto [known, is_new]
+        = problems_.try_emplace({backup.id, ks.settings.name()});
+      if (is_new)
+        known->second = damage_in([&] {
+          check_files(backup, ks.settings.name());
+        });
+      if (!known->second.empty())
+        problem = (backup.id == id ? "" : "depends on " + backup.id + ": ")
+                  + known->second;
+    }
+  }
+  if (problem.empty() && counts_keys && reads_files_)
+    problem = damage_in([&] {
+      check_keys(chain);
+    });
+  has_damage_ = has_damage_ || !problem.empty();
+  backups_.push_back({{"id", id},
+                      {"base", newest.base},
+                      {"keys", keys},
+                      {"bytes", bytes},
+                      {"problem", problem}});
+  backup_table_.add({id, newest.base, std::to_string(keys), show_bytes(bytes),
+                     !problem.empty() ? problem
+                     : reads_files_   ? "sound"
+                                      : "not read"});
+}
+
+void verification::check_point(const point_series& series, uint64_t number) {
+  check_files(series.read(number), series.keyspace());
+  if (number % points_per_merge == 0)
+    if (auto merged = series.find(number, point_form::merged))
+      check_files(*merged, series.keyspace());
+}
+
+void verification::add_series(const point_series& series) {
+  auto first = series.oldest();
+  auto last = series.newest();
+  backup_manifest oldest;
+  backup_manifest newest;
+  auto check = [&] {
+    if (last == 0)
+      report_damage("the keyspace has no point");
+    newest = series.read(last);
+    oldest = series.chain(first).back();
+    for (auto number = first; reads_files_ && number <= last; ++number)
+      check_point(series, number);
+    if (series.keyspace().empty() || !reads_files_)
+      return;
+    for (auto full = series.full_up_to(last); full >= first;
+         full = series.full_up_to(full - 1))
+      check_files(series.read(full, point_form::full), series.keyspace());
+    check_keys(series.chain(last));
+  };
+  auto problem = damage_in(check);
+  // Points have expired meanwhile.
+  if (!problem.empty() && series.oldest() > first)
+    return add_series(series);
+  if (series.keyspace().empty() && problem.empty())
+    return;
+  has_damage_ = has_damage_ || !problem.empty();
+  auto keys = newest.keyspaces.empty() ? 0 : newest.keyspaces.front().keys;
+  auto count = last == 0 ? 0 : last - first + 1;
+  auto from = oldest.time_ms != 0 ? time_text(oldest.time_ms) : "";
+  auto to = newest.time_ms != 0 ? time_text(newest.time_ms) : "";
+  points_.push_back({{"keyspace", series.keyspace()},
+                     {"points", count},
+                     {"oldest", from},
+                     {"newest", to},
+                     {"keys", keys},
+                     {"problem", problem}});
+  point_table_.add(
+    {series.keyspace().empty() ? "(description)" : series.keyspace(),
+     std::to_string(count), from, to, std::to_string(keys),
+     !problem.empty() ? problem
+     : reads_files_   ? "sound"
+                      : "not read"});
+}
+
+void verification::add_all() {
+  auto ids = location_.backups();
+  if (parse_time(opts_.at, wall_clock_ms())) {
+    auto chosen = choose_backup(location_, opts_);
+    return add_backup(chosen.chain.back().id, chosen.chain, {}, true);
+  }
+  auto newest = ids.empty() ? "" : ids.back();
+  for (const auto& name : location_.store().list(table_backups_folder)) {
+    auto id = table_backups_folder + ('/' + name);
+    if (auto files = location_.store().list(id);
+        std::count(files.begin(), files.end(), "manifest.json") != 0)
+      ids.push_back(id);
+  }
+  for (const auto& id : ids)
+    if (std::string problem; opts_.at.empty() || id == opts_.at) {
+      auto chain = location_.chain(id, problem);
+      add_backup(id, chain, problem, id == newest || id == opts_.at);
+    }
+  if (!opts_.at.empty())
+    return;
+  std::set<std::string> names;
+  for (const auto& name : point_series::keyspaces_in(location_))
+    if (point_series{location_, name}.newest() != 0)
+      names.insert({"", name});
+  point_series descriptions{location_, {}};
+  damage_in([&] {
+    auto last = descriptions.read(descriptions.newest());
+    const auto& added = last.point.new_keyspaces;
+    for (const auto& ks : last.keyspaces)
+      if (std::count(added.begin(), added.end(), ks.settings.name()) == 0)
+        names.insert(ks.settings.name());
+  });
+  for (const auto& name : names)
+    add_series({location_, name});
+}
+
+int verification::run() {
+  auto why_none = damage_in([this] {
+    location_.backups();
+  });
+  if (why_none.empty())
+    add_all();
+  progress_.reset();
+  if (backups_.empty() && points_.empty()) {
+    if (why_none.empty())
+      why_none = "there is no backup " + opts_.at
+                 + (opts_.at.empty() ? "in '" : " in '") + opts_.directory
+                 + "'";
+    std::fprintf(stderr,
+                 "covey: verify: %s. Run 'covey backup' to create one.\n",
+                 why_none.c_str());
+    return exits::not_found;
+  }
+  if (opts_.json)
+    print(json_text({{"backups", backups_}, {"points", points_}}, 2) + '\n');
+  else
+    print((backups_.empty()
+             ? ""
+             : backup_table_.str() + (points_.empty() ? "" : "\n"))
+          + (points_.empty() ? "" : point_table_.str()));
+  if (!has_damage_)
+    return exits::done;
+  std::fprintf(stderr,
+               "covey: verify: a backup is damaged. Run 'covey backup%s "
+               "--full' to create a valid one.\n",
+               points_.empty() ? "" : " --follow");
+  return exits::unavailable;
+}
+
+} // namespace
+
+int run_verify(const options& opts) {
+  try {
+    return verification{opts}.run();
+  } catch (const backup_error& error) {
+    return report_failure(opts, error);
+  }
+}
+
+} // namespace covey::client

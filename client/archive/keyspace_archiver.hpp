@@ -1,0 +1,56 @@
+// The thread that takes one keyspace's points on schedule. A slow or
+// unavailable keyspace thus delays no other.
+
+#pragma once
+
+#include "covey/client/archive/point_taker.hpp"
+
+#include <thread>
+
+namespace covey::client {
+
+/// Thread-safe.
+class keyspace_archiver {
+public:
+  struct progress {
+    /// Of the newest point; 0 before the first.
+    uint64_t number = 0;
+    uint64_t point_ms = 0;
+    /// The archive has all writes up to this time that it is meant to have.
+    uint64_t complete_ms = 0;
+  };
+
+  /// `is_new` means that earlier points are those of a removed keyspace.
+  keyspace_archiver(archive_context& context, const std::string& keyspace,
+                    bool is_new);
+  ~keyspace_archiver();
+  keyspace_archiver(const keyspace_archiver&) = delete;
+  keyspace_archiver& operator=(const keyspace_archiver&) = delete;
+
+  progress state();
+  /// Waits for a point that has all earlier writes, and returns its time.
+  /// Throws `backup_error` if that takes long.
+  uint64_t take_point_now();
+  /// The points up to this one are damaged.
+  void report_damage(uint64_t number) {
+    damaged_ = number;
+  }
+
+private:
+  void run();
+  void take_point();
+
+  archive_context& context_;
+  std::string task_;
+  point_taker taker_;
+  std::atomic<bool> is_stopped_{false};
+  std::atomic<uint64_t> damaged_{0};
+  /// The calls of `take_point_now`, and those that a point has followed.
+  std::atomic<uint64_t> requested_;
+  std::atomic<uint64_t> served_{0};
+  std::mutex mutex_;
+  progress state_;
+  std::thread thread_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,76 @@
+#include "covey/client/archive/point_merging.hpp"
+
+#include "covey/client/backup/chain_reader.hpp"
+#include "covey/client/command/interrupt.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+void write_merged(const point_series& series, const backup_chain& chain,
+                  point_form form) {
+  auto result = chain.back();
+  result.point.base = chain.front().point.base;
+  result.point.base_ms = chain.front().point.base_ms;
+  series.write(result, form, [&](const part_target& to) {
+    chain_reader rows{
+      to.store, chain, {series.keyspace(), {}, form == point_form::merged}};
+    part_writer out{to};
+    uint64_t keys = 0;
+    for (backup_row row; rows.next_or_throw(row);
+         keys += row.begins_key() ? 1 : 0) {
+      if (was_interrupted())
+        throw backup_error{"interrupted"};
+      out.add(row);
+    }
+    auto merged = chain.back().keyspaces.front();
+    // A full point lets older ones expire, so it must not hide a lost key.
+    if (form == point_form::full && keys != merged.keys)
+      throw backup_error{result.id + " has " + std::to_string(keys)
+                           + " keys instead of " + std::to_string(merged.keys),
+                         backup_error::kind::damaged};
+    merged.parts = out.finish();
+    return merged;
+  });
+}
+
+} // namespace
+
+void merge_point(const point_series& series, uint64_t number) {
+  auto point = series.find(number, point_form::original);
+  if (!point || series.find(number, point_form::merged))
+    return;
+  constexpr auto wide = points_per_merge * points_per_merge;
+  auto base = std::max({number - (number % wide == 0 ? wide : points_per_merge),
+                        point->point.origin, series.full_up_to(number)});
+  if (base + 1 < number)
+    write_merged(series, series.chain(number, base), point_form::merged);
+}
+
+void renew_full_point(const point_series& series, uint64_t period_ms) {
+  auto number = series.newest();
+  if (number == 0)
+    return;
+  auto newest = series.read(number);
+  auto full = series.full_up_to(number);
+  auto full_ms = full > newest.point.origin
+                   ? series.read(full, point_form::full).time_ms
+                   : newest.point.origin_ms;
+  if (newest.time_ms > full_ms + period_ms)
+    write_merged(series, series.chain(number), point_form::full);
+}
+
+void expire_points(const point_series& series, uint64_t time_ms) {
+  // The points of the description have no base.
+  if (series.keyspace().empty())
+    return series.remove_before(series.at(time_ms));
+  auto full = series.full_up_to(UINT64_MAX);
+  while (full != 0 && series.read(full, point_form::full).time_ms > time_ms)
+    full = series.full_up_to(full - 1);
+  if (full != 0)
+    series.remove_before(full);
+}
+
+} // namespace covey::client

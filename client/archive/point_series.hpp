@@ -1,0 +1,79 @@
+// The numbered points of one keyspace, or of the cluster's description
+// (docs/internals/format/backup.md).
+
+#pragma once
+
+#include "covey/client/archive/backup_location.hpp"
+
+#include <functional>
+
+namespace covey::client {
+
+/// Every point whose number is a multiple of this may also have a merged form.
+inline constexpr uint64_t points_per_merge = 32;
+
+/// All forms of a point restore the same data.
+enum class point_form : uint8_t {
+  /// As the archiver read it from the cluster.
+  original,
+  /// An increment on a much older point.
+  merged,
+  /// Without a base.
+  full,
+};
+
+/// It keeps no state, so that any thread or process can use the same series.
+/// Numbers count from 1, and 0 means none. Failures throw `backup_error`.
+class point_series {
+public:
+  /// An empty name selects the series of the description.
+  point_series(backup_location& location, std::string keyspace);
+
+  /// The keyspaces that have a series.
+  static std::vector<std::string> keyspaces_in(const backup_location& location);
+
+  const std::string& keyspace() const {
+    return keyspace_;
+  }
+  object_store& store() const {
+    return location_.store();
+  }
+
+  uint64_t newest() const;
+  /// The first point that has not lost its base to expiry.
+  uint64_t oldest() const;
+  /// The newest point whose time is not later.
+  uint64_t at(uint64_t time_ms) const;
+  /// The newest point up to `number` that has the full form.
+  uint64_t full_up_to(uint64_t number) const;
+
+  backup_manifest read(uint64_t number,
+                       point_form form = point_form::original) const;
+  /// Nothing if the manifest is missing.
+  std::optional<backup_manifest> find(uint64_t number, point_form form) const;
+  /// A short chain that ends with the point. If `after` is one of its bases,
+  /// the chain has only the changes since that point.
+  backup_chain chain(uint64_t number, uint64_t after = 0) const;
+
+  /// Writes the files of the manifest's keyspace, and returns their list.
+  using file_writer = std::function<backup_keyspace(const part_target&)>;
+  /// Stores `x`, which has its number. A failure leaves no point, or a valid
+  /// one.
+  void write(backup_manifest& x, point_form form,
+             const file_writer& write_files = {}) const;
+  void remove_before(uint64_t number) const;
+
+private:
+  std::string folder_of(uint64_t number, point_form form) const;
+  std::string id_of(uint64_t number, point_form form) const;
+  /// The numbers of the folder's entries that end with `suffix`, in order.
+  std::vector<uint64_t> numbers_in(const std::string& folder,
+                                   const std::string& suffix) const;
+  uint64_t outermost(bool is_newest) const;
+
+  backup_location& location_;
+  std::string keyspace_;
+  std::string root_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,201 @@
+#include "covey/client/archive/s3_store.hpp"
+
+#include "covey/client/archive/s3_client.hpp"
+#include "covey/client/archive/s3_credentials.hpp"
+#include "covey/core/base/parsing.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <pugixml.hpp>
+#include <random>
+#include <set>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+class s3_store final : public object_store {
+public:
+  s3_store(const std::string& location, const s3_options& options)
+    : object_store(location), service_(options) {
+    auto rest = std::string_view{location}.substr(std::strlen("s3://"));
+    std::string bucket{core::take_until(rest, '/')};
+    prefix_ = rest.empty() ? "" : std::string{rest} + '/';
+    bucket_path_ = options.is_virtual_host ? "" : '/' + uri_escaped(bucket);
+  }
+
+  std::string read(const std::string& name, uint64_t offset,
+                   size_t bytes) override {
+    auto range = "Range: bytes=" + std::to_string(offset) + '-'
+                 + std::to_string(offset + bytes - 1);
+    auto response
+      = service_.send({"GET", target_of(name), {range}, nullptr, bytes});
+    if (response.status == 416)
+      return {};
+    check(response, "read", name);
+    // Status 200 has the whole object.
+    if (response.status != 206)
+      response.body.erase(0, offset);
+    return std::move(response.body);
+  }
+
+  std::vector<std::string> list(const std::string& folder) override {
+    auto prefix = prefix_ + (folder.empty() ? "" : folder + '/');
+    std::set<std::string> names;
+    for (std::string token;;) {
+      auto response = service_.send(
+        {"GET",
+         bucket_path_ + "/?"
+           + (token.empty() ? ""
+                            : "continuation-token=" + uri_escaped(token) + '&')
+           + "delimiter=%2F&list-type=2&prefix=" + uri_escaped(prefix)});
+      check(response, "list", folder);
+      pugi::xml_document xml;
+      auto is_valid
+        = bool{xml.load_buffer(response.body.data(), response.body.size())};
+      auto page = xml.child("ListBucketResult");
+      for (auto [group, field] :
+           {std::pair{"Contents", "Key"}, {"CommonPrefixes", "Prefix"}})
+        for (auto entry : page.children(group)) {
+          std::string_view key = entry.child_value(field);
+          is_valid = is_valid && key.rfind(prefix, 0) == 0;
+          key.remove_prefix(std::min(key.size(), prefix.size()));
+          names.emplace(core::take_until(key, '/'));
+        }
+      auto has_more = page.child("IsTruncated").text().as_bool();
+      auto previous
+        = std::exchange(token, page.child_value("NextContinuationToken"));
+      if (!is_valid || !page
+          || (has_more && (token.empty() || token == previous)))
+        throw backup_error{"cannot list '" + path_of(folder)
+                           + "': the response is not a valid ListObjectsV2 "
+                             "page; check --s3-endpoint"};
+      // A console's "folder" is an object with an empty name.
+      names.erase("");
+      if (!has_more)
+        return {names.begin(), names.end()};
+    }
+  }
+
+  void write(const std::string& name, const std::string& bytes,
+             bool replaces) override {
+    auto copy = bytes;
+    file_ptr file{::fmemopen(copy.data(), copy.size(), "rb")};
+    s3_request request{"PUT", target_of(name), {}, file.get()};
+    if (!replaces)
+      request.headers = {"If-None-Match: *"};
+    auto response = service_.send(request);
+    // Without conditional writes, a reader still notices a forked chain.
+    if (response.status == 501 && !replaces)
+      return write(name, bytes, true);
+    if (response.status != 412)
+      return check(response, "write", name);
+    // The response to an earlier attempt may have been lost.
+    if (read(name, 0, bytes.size() + 1) != bytes)
+      throw backup_error{"another 'covey backup' has written '" + path_of(name)
+                           + "'; run only one for each location",
+                         backup_error::kind::conflict};
+  }
+
+  file_ptr create(const std::string&) override {
+    auto path = spool_folder() + "/covey-upload-XXXXXX";
+    file_ptr result;
+    if (auto descriptor = ::mkstemp(path.data()); descriptor >= 0) {
+      ::unlink(path.c_str());
+      result.reset(::fdopen(descriptor, "w+b"));
+    }
+    check_spool(result.get());
+    return result;
+  }
+
+  void commit(const std::string& name, std::FILE* file) override {
+    check_spool(file);
+    check(service_.send({"PUT", target_of(name), {}, file}), "write", name);
+  }
+
+  void remove(const std::string& name) override {
+    if (auto response = service_.send({"DELETE", target_of(name)});
+        response.code != "NoSuchKey")
+      check(response, "delete", name);
+  }
+
+  bool lock(const std::string&) override {
+    return false;
+  }
+  std::string stage(const std::string& folder) override {
+    write(folder + unfinished_suffix, std::to_string(std::random_device{}()),
+          false);
+    if (list(folder).empty())
+      return folder;
+    publish(folder);
+    throw backup_error{"another 'covey backup' has just written '"
+                         + path_of(folder) + "'",
+                       backup_error::kind::conflict};
+  }
+  void publish(const std::string& folder) override {
+    remove(folder + unfinished_suffix);
+  }
+
+private:
+  static std::string spool_folder() {
+    auto result = environment_value("TMPDIR");
+    return result.empty() ? "/tmp" : result;
+  }
+
+  static void check_spool(std::FILE* file) {
+    if (file == nullptr || std::fflush(file) != 0 || std::ferror(file) != 0)
+      throw backup_error{"cannot write a temporary file in " + spool_folder()
+                         + ": " + std::strerror(errno)
+                         + "; set TMPDIR to a directory with free space"};
+  }
+
+  std::string target_of(const std::string& name) const {
+    return bucket_path_ + '/' + uri_escaped(prefix_ + name, "/");
+  }
+
+  void check(const s3_response& x, const std::string& action,
+             const std::string& name) const {
+    if (!x.ok())
+      throw backup_error{"cannot " + action + " '" + path_of(name)
+                           + "': " + x.cause,
+                         x.code == "NoSuchKey" ? backup_error::kind::missing
+                                               : backup_error::kind::failed};
+  }
+
+  s3_client service_;
+  std::string bucket_path_;
+  std::string prefix_;
+};
+
+} // namespace
+
+std::unique_ptr<object_store> open_bucket(std::string location,
+                                          const s3_options& options) {
+  auto chosen = options;
+  for (auto [name, value] : {std::pair{"AWS_ENDPOINT_URL_S3", &chosen.endpoint},
+                             {"AWS_ENDPOINT_URL", &chosen.endpoint},
+                             {"AWS_REGION", &chosen.region},
+                             {"AWS_DEFAULT_REGION", &chosen.region}})
+    if (value->empty())
+      *value = environment_value(name);
+  if (chosen.region.empty())
+    chosen.region = "us-east-1";
+  for (auto* text : {&location, &chosen.endpoint})
+    text->erase(text->find_last_not_of('/') + 1);
+  if (location.size() < std::strlen("s3://b")
+      || location.find("//", 4) != std::string::npos)
+    throw backup_error{"the location must have the form s3://BUCKET/PREFIX",
+                       backup_error::kind::usage};
+  if (chosen.endpoint.rfind("https://", 0) != 0
+      && chosen.endpoint.rfind("http://", 0) != 0)
+    throw backup_error{"give the URL of the S3 service with --s3-endpoint or "
+                       "AWS_ENDPOINT_URL_S3, "
+                       "such as https://s3."
+                         + chosen.region + ".amazonaws.com",
+                       backup_error::kind::usage};
+  read_s3_credentials(chosen.credentials_file);
+  return std::make_unique<s3_store>(location, chosen);
+}
+
+} // namespace covey::client

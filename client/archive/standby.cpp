@@ -1,0 +1,246 @@
+// covey restore --follow and --promote: a cluster that applies each new point.
+
+#include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/archive_context.hpp"
+#include "covey/client/archive/restore_target.hpp"
+#include "covey/client/archive/standby_keyspace.hpp"
+#include "covey/client/description/saved_description.hpp"
+#include "covey/client/import/importer.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+constexpr uint64_t standby_poll_ms = 2000;
+
+class standby {
+public:
+  standby(const options& opts, client& kv)
+    : opts_(opts), kv_(kv), location_(opts) {}
+
+  int follow();
+  int promote();
+
+private:
+  /// Reads the newest description and the cluster's status.
+  void refresh();
+  bool is_superseded() const;
+  /// Takes over the archive's keyspaces, or returns an exit code.
+  int claim_keyspaces();
+  void drop_removed_keyspaces();
+
+  const options& opts_;
+  client& kv_;
+  backup_location location_;
+  /// Only with the keyspaces to follow.
+  backup_manifest description_;
+  wire::StatusReply status_;
+  std::map<std::string, standby_keyspace> keyspaces_;
+};
+
+void standby::refresh() {
+  using kind = backup_error::kind;
+  point_series descriptions{location_, {}};
+  auto number = descriptions.newest();
+  if (number == 0)
+    throw backup_error{"'" + location_.store().path_of()
+                         + "' has no points; run 'covey backup --follow' "
+                           "against the primary cluster first",
+                       kind::usage};
+  description_ = descriptions.read(number);
+  const auto& added = description_.point.new_keyspaces;
+  for (auto& ks : std::exchange(description_.keyspaces, {}))
+    if (const auto& name = ks.settings.name();
+        (!opts_.keyspace_given || name == opts_.request.keyspace)
+        && (std::count(added.begin(), added.end(), name) == 0
+            || point_series{location_, name}.newest() != 0))
+      description_.keyspaces.push_back(std::move(ks));
+  if (description_.keyspaces.empty())
+    throw backup_error{"the archive has no keyspace " + opts_.request.keyspace,
+                       kind::usage};
+  status_ = checked_reply(kv_.describe(opts_.request));
+  note_cluster_clock(status_);
+  if (status_.cluster_id() == description_.point.cluster_id)
+    throw backup_error{"this is the cluster that writes the archive; give a "
+                       "node of the standby with --node",
+                       kind::usage};
+  if (!status_.has_cluster_id())
+    throw backup_error{"a standby needs release 0.5.0; upgrade its nodes",
+                       kind::usage};
+}
+
+bool standby::is_superseded() const {
+  return std::any_of(status_.keyspaces().begin(), status_.keyspaces().end(),
+                     [this](const auto& here) {
+                       auto own = keyspaces_.find(here.name());
+                       return own != keyspaces_.end()
+                                ? own->second.token() != here.standby()
+                                : (here.standby() & promotion_flag) != 0
+                                    && description_.find(here.name())
+                                         != nullptr;
+                     });
+}
+
+void standby::drop_removed_keyspaces() {
+  for (auto i = keyspaces_.begin(); i != keyspaces_.end();) {
+    const auto* saved = description_.find(i->first);
+    const auto* here = find_keyspace(status_, i->first);
+    if (saved != nullptr && here != nullptr
+        && saved->settings.policy() == here->policy()) {
+      ++i;
+      continue;
+    }
+    if (here != nullptr)
+      i->second.remove();
+    i = keyspaces_.erase(i);
+    status_ = checked_reply(kv_.describe(opts_.request));
+  }
+}
+
+int standby::claim_keyspaces() {
+  restore_target target{opts_, kv_, false};
+  std::vector<const backup_keyspace*> wanted;
+  for (const auto& ks : description_.keyspaces) {
+    const auto& name = ks.settings.name();
+    const auto* here = find_keyspace(status_, name);
+    if (keyspaces_.count(name) != 0)
+      continue;
+    if (here != nullptr && here->standby() == 0 && opts_.archive.promotes) {
+      print_warning("restore", "keyspace " + name
+                                 + " is not a standby, and stays as it is");
+      continue;
+    }
+    if (auto code = here != nullptr ? target.check(ks, *here) : exits::done;
+        code != exits::done)
+      return code;
+    wanted.push_back(&ks);
+  }
+  for (const auto* ks : wanted) {
+    if (auto code = target.make_ready(*ks, status_); code != exits::done)
+      return code;
+    const auto* here = find_keyspace(status_, ks->settings.name());
+    if (here != nullptr && here->standby() == 0
+        && !has_same_layout(*here, ks->settings))
+      target.warn_of_settings(*ks, *here, false);
+    auto created = ks->settings;
+    created.clear_standby();
+    keyspaces_.try_emplace(created.name(), opts_, kv_, location_,
+                           here != nullptr ? *here : created);
+  }
+  return exits::done;
+}
+
+int standby::follow() {
+  refresh();
+  if (is_superseded())
+    throw backup_error{"the cluster is being promoted; if that was "
+                       "interrupted, repeat --promote",
+                       backup_error::kind::usage};
+  if (auto code = claim_keyspaces(); code != exits::done)
+    return code;
+  problem_list problems{"restore"};
+  wire::BackupRecord::Points announced;
+  std::map<std::string, uint64_t> times;
+  for (uint64_t pause_ms = 0; sleep_unless_interrupted(pause_ms);
+       pause_ms = standby_poll_ms) {
+    auto newest_ms
+      = wall_clock_ms() / point_grace_ms * point_grace_ms + point_grace_ms;
+    for (auto& x : keyspaces_) {
+      auto is_current = problems.attempt("keyspace " + x.first, [&] {
+        times[x.first] = x.second.catch_up();
+      });
+      const auto* ks = description_.find(x.first);
+      if (!is_current || (ks != nullptr && is_linearizable(ks->settings)))
+        newest_ms = std::min(newest_ms, times[x.first]);
+    }
+    auto has_ended = false;
+    problems.attempt("the keyspaces", [&] {
+      refresh();
+      if ((has_ended = is_superseded()))
+        return;
+      drop_removed_keyspaces();
+      if (claim_keyspaces() != exits::done)
+        throw backup_error{"a new keyspace of the primary cannot be followed"};
+    });
+    if (has_ended) {
+      std::fputs(
+        "covey: restore: the cluster was promoted, or has another follower.\n",
+        stderr);
+      break;
+    }
+    wire::BackupRecord::Points next;
+    next.set_newest_ms(std::min(newest_ms, wall_clock_ms()));
+    next.set_deadline_ms(newest_ms + 2 * idle_point_period_ms);
+    next.set_problem(problems.first());
+    if (!opts_.keyspace_given
+        && (next.deadline_ms() != announced.deadline_ms()
+            || next.problem() != announced.problem()))
+      problems.attempt("the report to monitoring", [&] {
+        announce_points(opts_, kv_, next);
+        announced = next;
+      });
+  }
+  return exits::done;
+}
+
+int standby::promote() {
+  refresh();
+  const auto& all = status_.keyspaces();
+  if (std::none_of(all.begin(), all.end(), [this](const auto& x) {
+        return x.standby() != 0 && description_.find(x.name()) != nullptr;
+      }))
+    throw backup_error{"the cluster is not a standby; it is promoted already, "
+                       "or has not run --follow",
+                       backup_error::kind::usage};
+  auto uses_description
+    = !opts_.is_data_only && !opts_.keyspace_given && description_.only.empty();
+  description_restore settings{opts_, kv_};
+  if (auto error
+      = uses_description ? settings.open(description_.description) : "";
+      !error.empty())
+    throw backup_error{error, backup_error::kind::usage};
+  if (auto code = claim_keyspaces(); code != exits::done)
+    return code;
+  std::string lines;
+  for (auto& [name, x] : keyspaces_) {
+    auto time = time_text(x.catch_up());
+    lines += (opts_.json ? json_text({{"keyspace", name}, {"time", time}})
+                         : (name + ": promoted as of ").append(time))
+             + '\n';
+  }
+  // The ports get their keyspaces before any client is admitted. The users come
+  // last, because they may take this command's rights away.
+  if (auto code = uses_description ? settings.finish(true, false) : exits::done;
+      code != exits::done)
+    return code;
+  for (const auto& [name, x] : keyspaces_)
+    x.promote();
+  print(lines);
+  for (const auto& x : all)
+    if (x.standby() != 0 && keyspaces_.count(x.name()) == 0
+        && !opts_.keyspace_given)
+      print_warning("restore",
+                    "keyspace " + x.name()
+                      + " is not in the archive, and stays a standby; run "
+                        "'covey keyspace alter "
+                      + x.name() + " --standby 0' to use or remove it");
+  if (!opts_.keyspace_given)
+    announce_points(opts_, kv_, {});
+  print_warning(
+    "restore",
+    "this command cannot stop the old primary; keep clients away from it, and "
+    "back this cluster up to a new location");
+  return uses_description ? settings.finish(false, true) : exits::done;
+}
+
+} // namespace
+
+int run_standby(const options& opts, client& kv) {
+  catch_interrupt();
+  standby cluster{opts, kv};
+  return opts.archive.promotes ? cluster.promote() : cluster.follow();
+}
+
+} // namespace covey::client

@@ -1,0 +1,47 @@
+// One keyspace of a standby (docs/internals/design/backups.md).
+
+#pragma once
+
+#include "covey/client/archive/point_series.hpp"
+#include "covey/client/backup/restore_note.hpp"
+
+namespace covey::client {
+
+/// Set in the tokens of --promote, so that no follower takes a keyspace back.
+inline constexpr uint32_t promotion_flag = 1U << 30;
+
+/// The keyspace's option `standby` is a random token, and the cluster accepts
+/// only writes that carry it. Failures throw `backup_error`.
+class standby_keyspace {
+public:
+  /// Takes the keyspace `here` over with a new token. No write of an earlier
+  /// follower is applied after that.
+  standby_keyspace(const options& opts, client& kv, backup_location& location,
+                   const wire::KeyspaceStatus& here);
+
+  uint32_t token() const {
+    return how_.standby;
+  }
+  /// Applies the newest point, and returns its time. Repeat it after a failure.
+  uint64_t catch_up();
+  /// Admits clients.
+  void promote() const;
+  void remove() const;
+
+private:
+  restore_note note_of(uint32_t token) const;
+  wire::KeyspaceRequest request_with(uint32_t token) const;
+  /// The changes since the applied point. Empty if the archive lacks them.
+  backup_chain changes_up_to(const backup_manifest& newest) const;
+  void apply(const backup_chain& chain) const;
+
+  const options& opts_;
+  client& kv_;
+  request_options how_;
+  point_series series_;
+  wire::KeyspaceStatus settings_;
+  /// The number and time of the last point that was applied completely.
+  std::string applied_;
+};
+
+} // namespace covey::client

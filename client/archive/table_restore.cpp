@@ -1,0 +1,135 @@
+// covey restore --table: one DynamoDB table, beside the live ones.
+
+#include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/backup_choice.hpp"
+#include "covey/client/archive/live_tables.hpp"
+#include "covey/client/archive/restore_target.hpp"
+#include "covey/client/import/importer.hpp"
+#include "covey/core/dynamodb/api/backups/restored_table.hpp"
+#include "covey/core/dynamodb/api/tables/resource_names.hpp"
+#include "covey/core/dynamodb/api/tables/table_settings.hpp"
+#include "covey/core/dynamodb/rows/key_layout.hpp"
+
+namespace covey::client {
+
+namespace {
+
+[[noreturn]] void refuse_table(const std::string& why) {
+  throw backup_error{why, backup_error::kind::usage};
+}
+
+/// Sets the keyspace and the ID of `from`.
+ddb::table_record find_source_table(const options& opts, saved_table& from) {
+  std::vector<std::pair<std::string, ddb::table_record>> found;
+  for (const auto& ks : from.chain.back().keyspaces) {
+    from.keyspace = ks.settings.name();
+    if (ks.settings.ordered()
+        && (!opts.keyspace_given || from.keyspace == opts.request.keyspace))
+      for (auto& table : from.all_tables())
+        if (table.name == opts.archive.table)
+          found.emplace_back(from.keyspace, std::move(table));
+  }
+  if (found.empty())
+    refuse_table(
+      "backup " + from.chain.back().id + " has no table " + opts.archive.table
+      + "; if the table was deleted, give an earlier time with --at");
+  if (found.size() > 1)
+    refuse_table("several keyspaces have a table " + opts.archive.table
+                 + "; select one with --keyspace");
+  from.keyspace = found.front().first;
+  from.id = found.front().second.schema.id;
+  return found.front().second;
+}
+
+void warn_of_table_settings(const ddb::table_record& source) {
+  auto settings = ddb::decode_table_settings(source.settings);
+  std::string names;
+  for (auto [name, was_on] :
+       {std::pair{"TTL", !source.schema.ttl_attribute.empty()},
+        {"stream", source.schema.stream.has_value()},
+        {"tags", !settings.tags.empty()},
+        {"replicas", !source.replicas.empty()},
+        {"deletion protection", settings.is_protected},
+        {"point-in-time recovery", source.recoverable_since_ms != 0}})
+    if (was_on)
+      names.append(names.empty() ? "" : ", ").append(name);
+  if (!names.empty())
+    print_warning("restore",
+                  "as in DynamoDB, set these again on the restored table: "
+                    + names);
+}
+
+/// The table that an interrupted restore of the same data has left, if any.
+std::optional<ddb::table_record>
+unfinished_table(const live_tables& tables, const ddb::table_record& wanted) {
+  auto key = tables.get(ddb::name_key(wanted.name));
+  auto value = key.empty() ? key : tables.get(key);
+  if (value.empty() || !tables.get(ddb::archive_job_key(key)).empty())
+    return std::nullopt;
+  auto table = table_of_stored(value);
+  const auto& source = table.restored;
+  if (source.is_in_progress && source.table_id == wanted.restored.table_id
+      && source.time_ms == wanted.restored.time_ms)
+    return table;
+  return std::nullopt;
+}
+
+} // namespace
+
+int run_table_restore(const options& opts, client& kv) {
+  auto name = opts.as.empty() ? opts.archive.table : opts.as;
+  if (!ddb::is_table_name(name))
+    refuse_table(
+      "a table's name has 3 to 255 characters from A-Z a-z 0-9 . _ -");
+  backup_location location{opts};
+  auto chosen = choose_backup(location, opts, &wire::KeyspaceStatus::ordered);
+  saved_table from{location.store(), chosen.chain, {}};
+  auto source = find_source_table(opts, from);
+  const auto& newest = chosen.chain.back();
+  auto time_ms
+    = chosen.times
+        .try_emplace(from.keyspace,
+                     std::max(newest.time_ms, start_of_backup(newest.id)))
+        .first->second;
+  auto status = checked_reply(kv.describe(opts.request));
+  auto for_keyspace = opts;
+  for_keyspace.as.clear();
+  const auto* here = find_keyspace(status, from.keyspace);
+  if (here != nullptr && (!here->ordered() || here->standby() != 0))
+    refuse_table("keyspace " + from.keyspace
+                 + " of this cluster is a standby, or is not ordered");
+  if (auto code = restore_target{for_keyspace, kv, true}.make_ready(
+        *newest.find(from.keyspace), status);
+      code != exits::done)
+    return code;
+  catch_interrupt();
+  live_tables tables{opts, kv, from.keyspace};
+  auto table = ddb::restored_table(source, name, time_ms);
+  if (auto begun = opts.go_on ? unfinished_table(tables, table) : std::nullopt)
+    table = *begun;
+  else if (!tables.create(table))
+    return stop_restore(
+      "table " + name
+        + " exists. Use --as NAME to restore beside it, or --continue with "
+          "the same --at to resume an interrupted restore",
+      exits::rejected);
+  try {
+    auto items = tables.fill(table, from, [] {
+      if (was_interrupted())
+        throw backup_error{"interrupted"};
+    });
+    print((opts.json ? json_text(
+             {{"table", name}, {"items", items}, {"time", time_text(time_ms)}})
+                     : name + ": " + std::to_string(items) + " items, as of "
+                         + time_text(time_ms))
+          + '\n');
+  } catch (const backup_error& error) {
+    throw backup_error{error.what()
+                       + ("; resume with --continue --at " + newest.id)
+                       + ", or delete table " + name};
+  }
+  warn_of_table_settings(source);
+  return exits::done;
+}
+
+} // namespace covey::client
