@@ -235,6 +235,11 @@ redis-servers: ## Install Redis 8 and Valkey 9 for the import tests in build/red
 	  micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-servers/$${server%%-*}" \
 	    --override-channels --channel conda-forge $$server || exit 1; done
 
+.PHONY: backup-tools
+backup-tools: ## Install MinIO and OpenTofu for the backup tests in build/backup-tools (needs micromamba)
+	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/backup-tools" --override-channels --channel conda-forge \
+	  minio-server=2025.01 opentofu=1.11 terraform-provider-aws=6.46
+
 .PHONY: certs
 certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
 	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))

@@ -95,11 +95,13 @@ void archiver::record_description(const wire::StatusReply& status) {
     check_same_source(context_.location, description_, next);
   add_description(opts_, context_.kv, status, next);
   next.point.cluster_id = status.cluster_id();
+  next.point.interval_s = opts_.archive.interval_s;
   next.point.number = description_.point.number + 1;
   next.time_ms = std::max(context_.now_ms(), description_.time_ms + 1);
   // Most epochs only move or split partitions.
   if (next.description.text != description_.description.text
       || opts_.keyspace_given
+      || next.point.interval_s != description_.point.interval_s
       || next.description.secrets != description_.description.secrets
       || next.point.cluster_id != description_.point.cluster_id
       || next.point.new_keyspaces != was_new) {

@@ -55,9 +55,9 @@ void renew_full_point(const point_series& series, uint64_t period_ms) {
     return;
   auto newest = series.read(number);
   auto full = series.full_up_to(number);
-  auto full_ms = full > newest.point.origin
-                   ? series.read(full, point_form::full).time_ms
-                   : newest.point.origin_ms;
+  // A new chain does not count, because only this form lets points expire.
+  auto full_ms = full != 0 ? series.read(full, point_form::full).time_ms
+                           : newest.point.first_ms;
   if (newest.time_ms > full_ms + period_ms)
     write_merged(series, series.chain(number), point_form::full);
 }

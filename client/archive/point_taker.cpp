@@ -81,8 +81,8 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
 void point_taker::set_time(backup_manifest& next, uint64_t time_ms) const {
   // A restore searches the points by time.
   next.time_ms = std::max(time_ms, newest_.time_ms + 1);
-  if (next.point.base == 0)
-    next.point.origin_ms = next.time_ms;
+  next.point.first_ms
+    = newest_.point.first_ms != 0 ? newest_.point.first_ms : next.time_ms;
 }
 
 uint64_t point_taker::next_snapshot() const {

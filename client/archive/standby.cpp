@@ -172,7 +172,8 @@ int standby::follow() {
     }
     wire::BackupRecord::Points next;
     next.set_newest_ms(std::min(newest_ms, wall_clock_ms()));
-    next.set_deadline_ms(newest_ms + 2 * idle_point_period_ms);
+    next.set_deadline_ms(newest_ms + 2 * idle_point_period_ms
+                         + 3000 * description_.point.interval_s);
     next.set_problem(problems.first());
     if (!opts_.keyspace_given
         && (next.deadline_ms() != announced.deadline_ms()
@@ -188,9 +189,10 @@ int standby::follow() {
 int standby::promote() {
   refresh();
   const auto& all = status_.keyspaces();
-  if (std::none_of(all.begin(), all.end(), [this](const auto& x) {
-        return x.standby() != 0 && description_.find(x.name()) != nullptr;
-      }))
+  auto is_standby = std::any_of(all.begin(), all.end(), [this](const auto& x) {
+    return x.standby() != 0 && description_.find(x.name()) != nullptr;
+  });
+  if (!is_standby && !opts_.with_description)
     throw backup_error{"the cluster is not a standby; it is promoted already, "
                        "or has not run --follow",
                        backup_error::kind::usage};
@@ -201,6 +203,9 @@ int standby::promote() {
       = uses_description ? settings.open(description_.description) : "";
       !error.empty())
     throw backup_error{error, backup_error::kind::usage};
+  // An earlier promotion has lacked only the users.
+  if (!is_standby)
+    return uses_description ? settings.finish(false, true) : exits::done;
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
   std::string lines;
@@ -215,6 +220,8 @@ int standby::promote() {
   if (auto code = uses_description ? settings.finish(true, false) : exits::done;
       code != exits::done)
     return code;
+  if (!opts_.keyspace_given)
+    announce_points(opts_, kv_, {});
   for (const auto& [name, x] : keyspaces_)
     x.promote();
   print(lines);
@@ -226,8 +233,7 @@ int standby::promote() {
                       + " is not in the archive, and stays a standby; run "
                         "'covey keyspace alter "
                       + x.name() + " --standby 0' to use or remove it");
-  if (!opts_.keyspace_given)
-    announce_points(opts_, kv_, {});
+
   print_warning(
     "restore",
     "this command cannot stop the old primary; keep clients away from it, and "

@@ -90,7 +90,7 @@ void standby_keyspace::apply(const backup_chain& chain) const {
                     + " keys applied");
   }
   to.finish();
-  if (was_interrupted() || to.counts().failures() + to.counts().hidden != 0)
+  if (was_interrupted() || to.counts().failures() != 0)
     throw backup_error{"some keys of keyspace " + how_.keyspace
                        + " were not applied"};
 }
@@ -107,7 +107,7 @@ uint64_t standby_keyspace::catch_up() {
   if (chain.empty()) {
     chain = series_.chain(number);
     // The standby keeps its data unless the replacement can be read.
-    if (!applied_.empty()) {
+    if (!applied_.empty() || settings_.standby() != 0) {
       chain_reader rows{series_.store(), chain, {how_.keyspace}};
       for (backup_row row; rows.next_or_throw(row);)
         if (was_interrupted())

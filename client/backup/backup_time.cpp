@@ -14,8 +14,11 @@ std::string time_text(uint64_t time_ms) {
 std::optional<uint64_t> parse_time(const std::string& text, uint64_t now_ms) {
   if (auto count = core::to_number<uint32_t>(
         std::string_view{text}.substr(0, text.size() - 1)))
-    for (auto [unit, seconds] :
-         {std::pair{'s', 1U}, {'m', 60U}, {'h', 3600U}, {'d', 86400U}})
+    for (auto [unit, seconds] : {std::pair{'s', 1U},
+                                 {'m', 60U},
+                                 {'h', 3600U},
+                                 {'d', 86400U},
+                                 {'w', 7 * 86400U}})
       if (text.back() == unit)
         return now_ms - std::min(now_ms, uint64_t{*count} * seconds * 1000);
   std::tm parts{};

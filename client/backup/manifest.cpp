@@ -49,7 +49,8 @@ void for_each_point_field(Point& x, F f) {
   f("base", x.base);
   f("base_ms", x.base_ms);
   f("origin", x.origin);
-  f("origin_ms", x.origin_ms);
+  f("first_ms", x.first_ms);
+  f("interval_s", x.interval_s);
   f("cursor", x.cursor);
   f("cluster_id", x.cluster_id);
   f("new_keyspaces", x.new_keyspaces);

@@ -48,14 +48,17 @@ struct backup_point {
   /// The number and time of the point that this one adds changes to, or 0.
   uint64_t base = 0;
   uint64_t base_ms = 0;
-  /// Likewise of the full scan that all its bases go back to.
+  /// The number of the full scan that all its bases go back to.
   uint64_t origin = 0;
-  uint64_t origin_ms = 0;
+  /// The time of the first point that the series has had.
+  uint64_t first_ms = 0;
   /// Where the change feed continues this point.
   std::string cursor{};
   // Only in the series of the description.
   /// As in wire::BackupRecord.
   uint64_t cluster_id = 0;
+  /// The archiver's --every.
+  uint64_t interval_s = 0;
   /// The keyspaces that were added so recently that they may have no point.
   std::vector<std::string> new_keyspaces{};
 };

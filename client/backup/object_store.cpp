@@ -22,7 +22,11 @@ public:
     struct stat info {};
     if (!file || ::fstat(::fileno(file.get()), &info) != 0
         || ::fseeko(file.get(), static_cast<off_t>(offset), SEEK_SET) != 0)
-      fail("read", name, errno == ENOENT ? kind::missing : kind::damaged);
+      fail("read", name,
+           errno == ENOENT ? kind::missing
+           : errno == EMFILE || errno == ENFILE || errno == ENOMEM
+             ? kind::failed
+             : kind::damaged);
     auto size = static_cast<uint64_t>(info.st_size);
     std::string result(std::min<uint64_t>(bytes, size - std::min(size, offset)),
                        '\0');

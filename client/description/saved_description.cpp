@@ -263,8 +263,9 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
   print_warning("restore",
                 "the data is restored, but not all quotas, ports and users: "
                   + to_string(error.code) + ": " + error.text
-                  + "; an administrator can repeat the command with --continue "
-                    "--with-description");
+                  + "; an administrator can repeat the command with "
+                  + (opts_.archive.promotes ? "" : "--continue ")
+                  + "--with-description");
   // Restoring data has never needed the role admin.
   return error.code == errc::permission_denied && !secrets_
            ? exits::done

@@ -253,7 +253,8 @@ void importer::send(record_ptr r) {
   auto key = r->what.key;
   auto value = r->what.value;
   auto done = [this, r = std::move(r)](result&& answer) {
-    if (answer.ok() && (r->deleted || revives()))
+    // A standby refuses reads, and has no deletions that could hide a key.
+    if (answer.ok() && (r->deleted || revives()) && options_.standby == 0)
       look_again(r);
     else if (is_merged_key(*r, answer))
       restore_merged_key(r, std::move(answer));

@@ -28,7 +28,7 @@ foreach(file IN LISTS files)
   string(REPLACE "_test.py" "" name ${name})
   set(python ${Python3_EXECUTABLE})
   # Debian's interpreter finds Debian's boto3.
-  if(name MATCHES "^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
+  if(name MATCHES "^archive_|^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
     set(python /usr/bin/python3)
   endif()
   if(name STREQUAL released_data)
@@ -44,7 +44,7 @@ foreach(file IN LISTS files)
       ENVIRONMENT ${without_leak_check} COVEY_COMMANDS=1000)
   endif()
 endforeach()
-set_tests_properties(process.package process.moves PROPERTIES TIMEOUT 900)
+set_tests_properties(process.archive_faults process.package process.moves PROPERTIES TIMEOUT 900)
 # Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
@@ -87,7 +87,8 @@ covey_test_slots(4 process.autoscale process.dynamodb_faults process.kill proces
 covey_slow_tests(process.release_from_git_history process.conversion process.region_upgrade process.upgrade
   process.upgrade_backup)
 # The longest scenarios, and those that leave little of the machine to other tests.
-foreach(name autoscale availability balance batches clocks data_centres disaster durability dynamodb_faults
+foreach(name archive_faults archive_retention archive_tools
+        autoscale availability balance batches clocks data_centres disaster durability dynamodb_faults
         dynamodb_regions failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
         linearizable_recovery linearizable_redis load_split long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps

@@ -205,6 +205,40 @@ CAF_TEST(a restore ignores the default expiry and keeps an existing key) {
   CAF_CHECK_EQUAL(call({"ttl", "k"}).number, -1);
 }
 
+CAF_TEST(only the current token of a standby replaces and deletes keys) {
+  auto restore = [this](uint32_t token, bool deletes) {
+    return run(restore_request{
+                 "k", "new", 0, false, {}, standby_write{token, deletes}})
+      .status;
+  };
+  call({"sadd", "k", "old"});
+  for (auto token : {0U, 8U}) {
+    context.standby = token;
+    CAF_CHECK(restore(7, false) == operation_status::read_only);
+    CAF_CHECK(restore(7, true) == operation_status::read_only);
+  }
+  CAF_CHECK_EQUAL(call({"scard", "k"}).number, 1);
+  restore(8, false);
+  CAF_CHECK_EQUAL(call({"get", "k"}).text, "new");
+  restore(8, true);
+  CAF_CHECK(read_all(0).empty());
+}
+
+CAF_TEST(a page with a list has only those keys as they were pinned) {
+  // In the order of their slots: b, c, d, a.
+  for (const auto* key : {"a", "b", "c"})
+    call({"set", key, "old"});
+  pin(1);
+  call({"del", "b"});
+  call({"set", "d", "new"});
+  auto request = first_page(1);
+  request.only_keys = line{"b", "d"};
+  auto page = decode_page_result(run(request).bytes).value();
+  CAF_REQUIRE_EQUAL(page.entries.size(), 1U);
+  CAF_CHECK_EQUAL(page.entries.front().first, "b");
+  CAF_CHECK_EQUAL(page.next_after_key, "d");
+}
+
 CAF_TEST(parts can be repeated and do not change a complete key) {
   restore_part({{"a", ""}}, "1");
   restore_part({{"a", ""}}, "1");

@@ -12,6 +12,7 @@
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core::dynamodb {
 

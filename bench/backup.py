@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+"""Measures continuous backup with its default settings, on three local nodes and a directory.
+
+Writes: redis-benchmark runs with and without the archiver and its feed, in turns. The loss is
+the longest time from one point's instant until the next point is stored.
+Size: memory is the peak resident size of each command, with --keys and with a tenth of them.
+Table: one table has 1% of --items, and is restored alone and with all others.
+"""
+
+import argparse
+import contextlib
+import datetime
+import json
+import os
+import statistics
+import subprocess
+import threading
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import checkout  # noqa: F401
+from feed import alter, leader_port
+from tables import Table
+from tests.harness import dynamodb
+from tests.harness.cluster import PORT_POOL, wait_until
+from tests.harness.resources import memory_mb
+
+WAIT_SECONDS = 600
+
+
+@contextlib.contextmanager
+def running_cluster() -> Iterator[Any]:
+    keyspaces = dynamodb.TABLES | {"default": {"policy": "linearizable", "splits": "manual"}}
+    with contextlib.closing(dynamodb.dynamodb_cluster(3, keyspaces)) as cluster:
+        for node in cluster:
+            node.knobs |= {"redis.port": PORT_POOL.take(), "runtime.workers": 1}
+        dynamodb.start_serving(cluster)
+        yield cluster
+
+
+def run(cluster: Any, *arguments: object) -> tuple[float, float]:
+    """Returns the command's seconds and peak megabytes."""
+    start, peak_mb = time.monotonic(), 0
+    command = argparse.Namespace(process=cluster.start_covey(*arguments))
+    while command.process.poll() is None:
+        # The process may have just ended.
+        with contextlib.suppress(Exception):
+            peak_mb = memory_mb(command)
+        time.sleep(0.01)
+    if command.process.returncode != 0:
+        raise SystemExit(f"backup: {command.process.stderr.read().decode()}")
+    return time.monotonic() - start, peak_mb
+
+
+class Follower:
+    """An archiver or a standby's follower, once it has printed a point of `default`."""
+
+    def __init__(self, cluster: Any, command: str, location: os.PathLike) -> None:
+        self.process = cluster.start_covey(command, location, "--follow", "--json")
+        self.points: list[Any] = []
+        threading.Thread(target=self.read, daemon=True).start()
+        wait_until(lambda: self.points, WAIT_SECONDS, "the first point")
+
+    def read(self) -> None:
+        for point in map(json.loads, self.process.stdout):
+            if point["keyspace"] == "default":
+                instant = datetime.datetime.fromisoformat(point["time"]).timestamp()
+                self.points.append(point | {"instant": instant, "stored": time.time()})
+
+    def __enter__(self) -> "Follower":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.terminate()
+        self.process.wait()
+
+
+def write(cluster: Any, writes: int, keys: int, pipeline: int = 1) -> tuple[float, float]:
+    """Returns the writes per second, and the milliseconds of the slowest."""
+    command = f"redis-benchmark -h 127.0.0.1 -p {leader_port(cluster)} -t set --csv -c 50"
+    command += f" -r {keys} -d 100 -n {writes} -P {pipeline}"
+    report = subprocess.run(command.split(), capture_output=True, text=True, check=True)
+    fields = report.stdout.splitlines()[-1].replace('"', "").split(",")
+    return float(fields[1]), float(fields[-1])
+
+
+def measure_writes(asked: argparse.Namespace, table: Table) -> None:
+    off, on, losses = [], [], []
+    with running_cluster() as cluster:
+        writes = int(asked.seconds * write(cluster, 100_000, 100_000)[0])
+        for _ in range(asked.rounds):
+            alter(cluster, "--feed", "off")
+            off.append(write(cluster, writes, 100_000))
+            with Follower(cluster, "backup", cluster.home / "archive") as archiver:
+                on.append(write(cluster, writes, 100_000))
+            points = archiver.points
+            losses += [y["stored"] - x["instant"] for x, y in zip(points, points[1:])]
+    ratio = statistics.median(x[0] / y[0] for x, y in zip(on, off))
+    table.add("Write throughput, on against off", f"{ratio:.2f}")
+    table.add("Slowest write, on; off, ms", "; ".join(f"{max(y for _, y in x):.0f}" for x in (on, off)))
+    table.add("Longest possible loss, s", f"{max(losses):.1f}")
+
+
+def measure_size(asked: argparse.Namespace, table: Table) -> None:
+    for keys in asked.keys // 10, asked.keys:
+        with running_cluster() as cluster, running_cluster() as standby:
+            location = cluster.home / "archive"
+            write(cluster, keys, 2**31 - 1, 16)
+            with Follower(cluster, "backup", location) as archiver:
+                write(cluster, 100, 2**31 - 1)
+                wait_until(lambda: archiver.points[1:], WAIT_SECONDS, "the second point")
+                table.add(f"{keys:,} keys: read after 100 writes", str(archiver.points[1]["keys_read"]))
+                table.add(f"{keys:,} keys: archiver, MB", str(memory_mb(archiver)))
+            restore = run(cluster, "--keyspace", "default", "restore", location, "--as", "copy")
+            table.add(f"{keys:,} keys: restore, s; MB", "{:.1f}; {}".format(*restore))
+            cluster.kill_all()
+            with Follower(standby, "restore", location):
+                time.sleep(5)
+                seconds = run(standby, "restore", location, "--promote")[0]
+                seconds += run(standby, "set", "first", "write")[0]
+            table.add(f"{keys:,} keys: promotion until the first write, s", f"{seconds:.1f}")
+
+
+def measure_table(asked: argparse.Namespace, table: Table) -> None:
+    with running_cluster() as cluster:
+        port = dynamodb.Connection(dynamodb.port_of(cluster["n1"]))
+        for name, percent in ("Before", 50), ("Small", 1), ("After", 49):
+            port.call(
+                "CreateTable",
+                TableName=name,
+                BillingMode="PAY_PER_REQUEST",
+                KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+                AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "N"}],
+            )
+            for first in range(0, asked.items * percent // 100, 25):
+                items = [{"id": {"N": str(first + i)}, "text": {"S": "x" * 100}} for i in range(25)]
+                puts = [{"PutRequest": {"Item": x}} for x in items]
+                port.call("BatchWriteItem", RequestItems={name: puts})
+        location = cluster.home / "archive"
+        run(cluster, "backup", location)
+        one = run(cluster, "restore", location, "--table", "Small", "--as", "Copy")[0]
+        whole = run(cluster, "--keyspace", "dynamodb", "restore", location, "--as", "copy")[0]
+        table.add("Restoring a table of 1%, against all", f"{one / whole:.3f}")
+
+
+def main() -> None:
+    parts = {"writes": measure_writes, "size": measure_size, "table": measure_table}
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--only", choices=parts)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=22, help="of each measurement of writes")
+    parser.add_argument("--keys", type=int, default=1_000_000)
+    parser.add_argument("--items", type=int, default=300_000)
+    asked = parser.parse_args()
+    for name, measure in parts.items():
+        if asked.only in (None, name):
+            table = Table([name.capitalize(), "Result"])
+            measure(asked, table)
+            print(table, end="\n\n", flush=True)
+
+
+if __name__ == "__main__":
+    main()
