@@ -118,11 +118,15 @@ def assemble_root(programs: Path, root: Path) -> None:
     for name in "bin", "lib", "lib64":
         (root / "usr" / name).mkdir(parents=True)
         (root / name).symlink_to(f"usr/{name}")
-    install_covey(programs, root / "usr", set(files.values()))
+    install_covey(programs, root / "usr", {*files.values(), "ca-certificates"})
     for file in files:
         install(file, root / file.relative_to("/"))
     for applet in set(output_of(IMAGE_TOOLS[0], "--list").split()) - {"busybox"}:
         (root / "usr/bin" / applet).symlink_to("busybox")
+
+    # For S3 over HTTPS. This machine's own bundle may also trust private authorities.
+    authorities = sorted(Path("/usr/share/ca-certificates/mozilla").iterdir())
+    write(root / "etc/ssl/certs/ca-certificates.crt", "".join(x.read_text() for x in authorities))
 
     # Vulnerability scanners read these to learn the versions of the bundled packages.
     install(Path("/etc/os-release"), root / "etc/os-release")

@@ -401,3 +401,18 @@ spec:
         for: 15m
         labels:
           severity: ticket
+      - alert: CoveyRestorePointOverdue
+        annotations:
+          action: Read the log of the service that runs 'covey backup --follow', or 'covey
+            restore --follow' on a standby. If the archiver was stopped permanently, run
+            'covey backup LOCATION --unfollow'.
+          runbook: docs/how-to/continuous-backup.md#monitor-the-archiver
+          summary: The next restore point of cluster {{ $labels.cluster }} is {{ $value
+            | humanizeDuration }} overdue
+        expr: |-
+          time() - max by (cluster) (
+            (covey_point_deadline_timestamp_seconds > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 5m
+        labels:
+          severity: page

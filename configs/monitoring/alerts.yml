@@ -363,3 +363,18 @@ groups:
           action: >-
             Read the output of the job that runs 'covey backup', fix the cause and run it again.
           runbook: docs/how-to/backup.md#schedule-backups
+
+      # The archiver, or a standby's follower, sets the deadline. It is 0 if no point is expected.
+      - alert: CoveyRestorePointOverdue
+        expr: >-
+          time() - max by (cluster) (
+            (covey_point_deadline_timestamp_seconds > 0)
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The next restore point of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} overdue"
+          action: >-
+            Read the log of the service that runs 'covey backup --follow', or 'covey restore --follow' on a standby. If the
+            archiver was stopped permanently, run 'covey backup LOCATION --unfollow'.
+          runbook: docs/how-to/continuous-backup.md#monitor-the-archiver

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -11,7 +12,7 @@ from typing import Any
 from api_server import AVAILABLE
 from kubelet import Cluster
 from load import connect
-from manifests import Chart, render
+from manifests import ARCHIVER, Chart, render
 from network import isolate
 from runtime import Container, ContainerTest
 from support import WAIT_SECONDS, run, skips, wait_until
@@ -111,6 +112,31 @@ class NodesTest(ContainerTest):
         files = "--cacert ca.crt --cert prometheus.crt --key prometheus.key".split()
         target = "--resolve", f"{host}:{address}", f"{endpoint['scheme']}://{host}/metrics"
         return run("curl", "--fail", *files, *target, cwd=self.chart.certs)
+
+    def test_the_archiver_takes_points_with_the_rights_of_its_first_user(self) -> None:
+        self.deploy(
+            {
+                "tls": {"http": True},
+                "access": {"users": [{"name": "ops", "certificate": True, "role": "admin"}]},
+                "monitoring": {"enabled": True},
+                "backup": {"enabled": False},
+                "archiver": ARCHIVER | {"encryptionKeySecret": "key", "every": "1s"},
+            }
+        )
+        self.chart.secrets |= {"key": {"key": PASSWORD}, "covey-s3": {"credentials": ""}}
+        self.cluster.scale(3)
+        self.start_hook().wait()
+        template = self.chart.specs("Deployment")["covey-archiver"]["template"]
+        settings = self.cluster.settings("covey-archiver", template)
+        # A directory in the spool volume replaces the bucket.
+        settings.arguments[0] = "/tmp/points"
+        archiver = self.start(settings)
+        point = re.compile(r"^covey_newest_point_timestamp_seconds [1-9]", re.MULTILINE)
+        wait_until(lambda: archiver.exited() or point.search(self.scrape()), "a point is reported")
+        verify = "covey", "verify", "/tmp/points"
+        archiver.execute(*verify, "--encryption-key-file=/etc/covey/encryption/key")
+        self.assertFalse(archiver.succeeds(*verify))
+        archiver.stop()
 
     def test_ports_keyspaces_and_retention_without_tls(self) -> None:
         self.deploy(

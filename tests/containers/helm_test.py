@@ -8,7 +8,7 @@ from typing import Any
 
 from api_server import AVAILABLE, ApiServer
 from kubelet import Cluster
-from manifests import CHART, Chart, Kustomization, command_in_guide, render
+from manifests import ARCHIVER, CHART, Chart, Kustomization, command_in_guide, render
 from network import isolate
 from runtime import Container, ContainerTest, runtime
 from support import SOURCE, TOOLS, run, skips, wait_until
@@ -27,6 +27,7 @@ EVERYTHING: dict[str, Any] = {
     "access": {"users": [ADMIN, {"name": "null", "passwordKey": "on"}]},
     "backup": {"schedule": "*/5 * * * *", "deadlineSeconds": 1000000, "keySecret": "12"},
     "monitoring": {"enabled": True, "labels": {"release": "true"}},
+    "archiver": ARCHIVER | {"caSecret": "1", "encryptionKeySecret": "no", "extraArgs": [AWKWARD]},
     "dashboard": {"enabled": True},
     "autoscaler": {"enabled": True},
     "placement": {
@@ -74,6 +75,10 @@ class RenderTest(unittest.TestCase):
             ("podLabels", {"podLabels": {"app.kubernetes.io/name": "other"}}),
             ("keySecret", EVERYTHING | {"backup": {"keySecret": "key", "user": "null"}}),
             ("keepChain", {"backup": {"keepChain": 1}}),
+            ("location", {"archiver": ARCHIVER | {"location": ""}}),
+            ("location", {"archiver": ARCHIVER | {"location": "/tmp/lost-with-the-pod"}}),
+            ("endpoint", {"archiver": ARCHIVER | {"endpoint": ""}}),
+            ("keep", {"archiver": ARCHIVER | {"keep": "35"}}),
             # An empty list of names would allow the deletion of every claim.
             ("mostNodes", {"autoscaler": {"mostNodes": 3}}),
             ("password", {"access": {"users": [ADMIN | {"password": "secret"}]}}),
@@ -116,7 +121,7 @@ class RenderTest(unittest.TestCase):
 
     def test_an_upgrade_with_reuse_values_can_omit_the_newer_values(self) -> None:
         values: dict[str, Any] = {"access": {"users": [ADMIN]}}
-        older = values | dict.fromkeys(["description", "service", "podLabels"])
+        older = values | dict.fromkeys(["description", "service", "podLabels", "archiver"])
         for section, key in ("image", "digest"), ("backup", "keySecret"), ("placement", "affinity"):
             older[section] = {key: None}
         self.assertEqual(render(older), render(values))
@@ -154,11 +159,14 @@ class RenderTest(unittest.TestCase):
             }
 
         backup = "covey_last_backup_timestamp_seconds"
+        deadline = "covey_point_deadline_timestamp_seconds"
         cases = [
             case("up", "covey-0", 0, "CoveyNodeSilent", True),
             case(backup, "covey-0", 0, "CoveyNeverBackedUp", True),
             case(backup, "covey-other-0", 1, "CoveyNeverBackedUp", True),
             case(backup, "covey-0", 1, "CoveyNeverBackedUp", False),
+            case(deadline, "covey-0", 0, "CoveyArchiverNeverStarted", True),
+            case(deadline, "covey-0", 1, "CoveyArchiverNeverStarted", False),
         ]
         folder = runtime().directory()
         (folder / "rules").write_text(json.dumps(spec_of("PrometheusRule", EVERYTHING)))

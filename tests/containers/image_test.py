@@ -5,6 +5,7 @@ import json
 import re
 import shlex
 import socket
+import ssl
 import subprocess
 import unittest
 import unittest.mock
@@ -28,6 +29,13 @@ class ImageTest(ContainerTest):
             run("skopeo", "--insecure-policy", "copy", source, copy)
             config = json.loads(run("skopeo", "inspect", "--config", copy))["config"]
             self.assertEqual((config["User"], config["Entrypoint"]), ("65532:65532", ["coveyd"]))
+
+    def test_it_has_the_authorities_and_notices_for_s3(self) -> None:
+        root = runtime().root
+        trusted = ssl.create_default_context(cafile=root / "etc/ssl/certs/ca-certificates.crt")
+        self.assertIn("Amazon Root CA 1", str(trusted.get_ca_certs()))
+        for package in "ca-certificates", "libcurl4*", "libpugixml*":
+            self.assertTrue(list(root.glob(f"usr/share/doc/{package}/copyright")), package)
 
     def test_the_documented_single_node_serves_and_keeps_its_data(self) -> None:
         guide = (SOURCE / "docs/how-to/containers.md").read_text().replace("\\\n", "")

@@ -136,6 +136,9 @@ class Cluster:
             return self.claims[claim]
         folder = runtime().directory()
         os.chown(folder, 0, group)
+        if "emptyDir" in source:
+            folder.chmod(0o2777)
+            return folder
         folder.chmod(0o2775 if claim else 0o2755)
         if claim:
             (folder / "lost+found").mkdir(0o700)

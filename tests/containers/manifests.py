@@ -12,6 +12,7 @@ from runtime import runtime
 from support import SOURCE, TOOLS, run
 
 CHART = SOURCE / "configs/helm/covey"
+ARCHIVER = {"enabled": True, "location": "s3://backups/a", "endpoint": "https://127.0.0.1:9000"}
 
 
 def command_in_guide(start: str) -> list[str]:

@@ -37,8 +37,20 @@ wait_for covey put greeting hello
 is "the owner of the data" "$(stat -c '%U %a' /var/lib/covey)" "covey 750"
 is "the owner of the log" "$(stat -c '%U %a' /var/log/covey/covey.log)" "covey 640"
 is "the user of the node" "$(stat -c %U "/proc/$(property MainPID)")" covey
-systemd-analyze verify --man=no covey.service
+systemd-analyze verify --man=no covey{,-archiver,-standby}.service
 systemd-analyze security --no-pager covey.service | tail -n 1
+
+say "starts the archiver"
+for unit in covey-archiver covey-standby; do
+  is "$unit" "$(systemctl show --property=UnitFileState --value "$unit")" disabled
+done
+install -d -o covey -g covey -m 0750 /var/backups/covey
+cp /usr/share/covey/archive.env /etc/covey/archiver.env
+systemctl start covey-archiver
+wait_for covey verify /var/backups/covey
+systemctl stop covey-archiver
+is "the archiver's result" "$(systemctl show --property=Result --value covey-archiver)" success
+rm /etc/covey/archiver.env
 
 say "kills the node"
 process=$(property MainPID)

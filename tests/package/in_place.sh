@@ -26,6 +26,9 @@ for page in man1/covey.1 man8/coveyd.8; do
   [ -s "/usr/share/man/$page.gz" ] || { say "$page is missing"; exit 1; }
 done
 [ -x /usr/share/covey/scaling/kubernetes.sh ] || { say "the scaling programs are missing"; exit 1; }
+is "an enabled archive unit" "$(compgen -G '/etc/systemd/system/*.wants/covey-*')" ""
+# The user covey may be unable to read the checkout.
+serve setpriv --reuid covey --regid covey --init-groups -- env -u TMPDIR bash -c "$(<tests/package/archive_units.sh)"
 COVEY_BIN=/usr/bin /usr/bin/python3 -B tests/containers/journey_test.py -v
 dpkg --remove covey-server
 [ -d /var/lib/covey/data ] || { say "the data went with the package"; exit 1; }

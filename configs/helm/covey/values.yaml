@@ -122,6 +122,32 @@ backup:
   resources:
     requests: {cpu: 250m, memory: 256Mi}
 
+# Continuous backup to S3. It uses `backup.tlsSecret`, `backup.user` and `backup.keySecret`, even
+# without `backup.enabled`. The user needs the grant *=admin, and gets it as a first user.
+archiver:
+  enabled: false
+  # Required, as in s3://BUCKET/PREFIX.
+  location: ""
+  # Required, as in https://s3.eu-west-1.amazonaws.com.
+  endpoint: ""
+  region: us-east-1
+  # Its entry `credentials` is an AWS credentials file, and can change without a restart. Empty for
+  # RELEASE-s3.
+  credentialsSecret: ""
+  # A Secret whose entry `ca.crt` verifies the endpoint, instead of the public authorities.
+  caSecret: ""
+  # A Secret whose entry `key`, of at least 16 characters, encrypts the archive. Keep a copy elsewhere.
+  encryptionKeySecret: ""
+  # The interval between restore points, and how long they stay restorable.
+  every: 10s
+  keep: 35d
+  rateMbPerSecond: 20
+  # Further options of `covey backup`, such as --scan-every=6h.
+  extraArgs: []
+  # Uploads also use up to 256 MB of ephemeral storage per keyspace.
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+
 monitoring:
   # Creates a PodMonitor and a PrometheusRule, which need the Prometheus Operator.
   enabled: false

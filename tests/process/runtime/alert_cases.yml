@@ -74,6 +74,26 @@ tests:
         exp_samples: [{labels: '{alertname="CoveyBackupOverdue",cluster="a"}', value: 1}]
       - {expr: *firing, eval_time: 28h}
 
+  - name: a restore point is overdue after a cluster's latest deadline, until it moves or is cleared
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="resumed"}', values: 1x30}
+      - {series: 'covey_node_info{instance="n2",cluster="resumed"}', values: 1x30}
+      - {series: 'covey_node_info{instance="n3",cluster="unfollowed"}', values: 1x30}
+      - {series: 'covey_node_info{instance="n4",cluster="never"}', values: 1x30}
+      - {series: 'covey_point_deadline_timestamp_seconds{instance="n1"}', values: 1x30}
+      - {series: 'covey_point_deadline_timestamp_seconds{instance="n2"}', values: 600x19 1290+60x10}
+      - {series: 'covey_point_deadline_timestamp_seconds{instance="n3"}', values: 600x19 0x10}
+      - {series: 'covey_point_deadline_timestamp_seconds{instance="n4"}', values: 0x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="CoveyRestorePointOverdue",cluster="resumed"}', value: 1}
+          - {labels: '{alertname="CoveyRestorePointOverdue",cluster="unfollowed"}', value: 1}
+      - {expr: *firing, eval_time: 20m}
+
   - name: only a lock that stays is reported, until it is released
     interval: 1m
     input_series:

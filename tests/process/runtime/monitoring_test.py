@@ -128,6 +128,16 @@ class PrometheusTest(ProcessTest):
         for operation in "ListTables", "GetItem":
             self.dynamodb.send(dynamodb.request(operation, {}))
 
+    def take_point(self) -> None:
+        arguments = "backup", self.cluster.home / "points", "--follow", "--every=1s"
+        with self.cluster.start_covey(*arguments) as archiver:
+            try:
+                query = "covey_newest_point_timestamp_seconds > 0"
+                wait_until(lambda: self.series(query), WAIT_SECONDS, "a point is reported")
+            finally:
+                archiver.terminate()
+                archiver.communicate()
+
     def exceed_quotas(self) -> None:
         self.done(self.cluster.covey("keyspace", "add", "small", "--replication", "2"))
         for key in "a", "b", "c":
@@ -171,6 +181,7 @@ class PrometheusTest(ProcessTest):
     def test_every_panel_has_data_and_every_alert_its_metrics(self) -> None:
         self.start_prometheus()
         self.done(self.cluster.covey("backup", self.cluster.home / "backup"))
+        self.take_point()
         self.exceed_quotas()
         self.add_table_with_quotas()
         self.alter("cache", "--read-only", "on")

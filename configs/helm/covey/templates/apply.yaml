@@ -2,9 +2,10 @@
 {{- $name := .Release.Name }}
 {{- $secret := .Values.access.secret | default (print $name "-users") }}
 {{- $users := dict }}
-{{- if .Values.backup.enabled }}
+{{- if or .Values.backup.enabled (.Values.archiver).enabled }}
+{{- $grant := empty (.Values.archiver).enabled | ternary "*=read" "*=admin" }}
 {{- $role := empty .Values.backup.keySecret | ternary "none" "admin" }}
-{{- $_ := set $users .Values.backup.user (dict "certificate" true "role" $role "grants" (list "*=read")) }}
+{{- $_ := set $users .Values.backup.user (dict "certificate" true "role" $role "grants" (list $grant)) }}
 {{- end }}
 {{- if .Values.monitoring.enabled }}
 {{- $_ := set $users .Values.monitoring.user (dict "certificate" true "role" "monitor") }}

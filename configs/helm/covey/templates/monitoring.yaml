@@ -25,7 +25,7 @@ spec:
         cert: {secret: {name: {{ $secret }}, key: tls.crt}}
         keySecret: {name: {{ $secret }}, key: tls.key}
       {{- end }}
-{{- if or $monitoring.sharedAlerts .Values.backup.enabled }}
+{{- if or $monitoring.sharedAlerts .Values.backup.enabled (.Values.archiver).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -49,6 +49,21 @@ spec:
               Run 'kubectl -n {{ .Release.Namespace }} describe cronjob {{ .Release.Name }}-backup', and read the events and
               the log of its last job. Check its claim, its certificate and its user's rights.
             runbook: docs/how-to/kubernetes.md#back-up
+    {{- end }}
+    {{- if (.Values.archiver).enabled }}
+    # CoveyRestorePointOverdue needs a deadline, which only a started archiver sets.
+    - name: covey-archiver
+      rules:
+        - alert: CoveyArchiverNeverStarted
+          expr: >-
+            absent(covey_point_deadline_timestamp_seconds{job="covey", namespace="{{ .Release.Namespace }}",
+            pod=~"{{ .Release.Name }}-[0-9]+"} > 0)
+          for: 30m
+          labels: {severity: ticket, namespace: {{ quote .Release.Namespace }}, statefulset: {{ quote .Release.Name }}}
+          annotations:
+            summary: "The archiver of {{ .Release.Namespace }}/{{ .Release.Name }} has not started"
+            action: Run 'kubectl -n {{ .Release.Namespace }} logs deployment/{{ .Release.Name }}-archiver', and check its Secrets.
+            runbook: docs/how-to/kubernetes.md#back-up-continuously
     {{- end }}
     {{- if $monitoring.sharedAlerts }}
     {{- (.Files.Get "files/alerts.yml" | fromYaml).groups | required "files/alerts.yml must link to configs/monitoring/alerts.yml" | toYaml | nindent 4 }}
