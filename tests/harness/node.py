@@ -6,7 +6,7 @@ import signal
 import socket
 import subprocess
 
-from tests.harness.programs import COVEYD, START_SECONDS, STOP_SECONDS, run_program
+from tests.harness.programs import COVEYD, START_SECONDS, STOP_SECONDS, run_program, wait_until
 
 # Below the range from which the system gives ports to outgoing connections.
 PORTS = range(20000, 30000)
@@ -129,7 +129,15 @@ class Node:
             ) from None
 
     def freeze(self):
+        """Waits until all threads have stopped: on a busy machine, they outrun the signal."""
+        process = self.process
         self.signal(signal.SIGSTOP)
+        states = os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT
+        wait_until(
+            lambda: process.poll() is not None or os.waitid(os.P_PID, process.pid, states),
+            STOP_SECONDS,
+            f"{self.name} is frozen",
+        )
 
     def thaw(self):
         self.signal(signal.SIGCONT)

@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from typing import Any
 
@@ -49,6 +50,23 @@ class BackupTest(ProcessTest):
     def contents(self, cluster: Any, keyspace: str) -> list[tuple[str, str, int]]:
         exported = cluster.covey("--keyspace", keyspace, "export")
         return values_of(self.done(exported))
+
+    def interrupt_restore(self, keyspace: list[str], interruption: signal.Signals) -> None:
+        """The restore runs in short steps, so it does not advance while the keys are counted."""
+        slow = self.cluster.start_covey(*keyspace, "restore", self.backups, "--in-flight", "1")
+        self.addCleanup(slow.kill)
+
+        def has_begun() -> bool:
+            slow.send_signal(signal.SIGCONT)
+            time.sleep(0.01)
+            slow.send_signal(signal.SIGSTOP)
+            return int(self.done(self.cluster.covey(*keyspace, "count"))) > 0
+
+        wait_until(has_begun, 60, "it has begun")
+        slow.send_signal(interruption)
+        slow.send_signal(signal.SIGCONT)
+        slow.communicate(timeout=60)
+        self.assertNotEqual(slow.returncode, 0, "it was over before it was interrupted")
 
     def test_another_cluster_has_what_was_there(self) -> None:
         source = self.cluster = self.start_cluster(3)
@@ -128,17 +146,8 @@ class BackupTest(ProcessTest):
         self.done(self.cluster.covey(*ours, "backup", self.backups))
         for interruption in signal.SIGINT, signal.SIGKILL:
             self.done(self.cluster.covey(*ours, "delete", *(x[0] for x in before)))
-            slow = self.cluster.start_covey(
-                *ours, "restore", self.backups, "--in-flight", "1"
-            )
-            count = [*ours, "count"]
-            wait_until(
-                lambda: self.done(self.cluster.covey(*count)) != b"0\n", 30, "it has begun"
-            )
-            slow.send_signal(interruption)
-            slow.communicate(timeout=60)
-            self.assertNotEqual(slow.returncode, 0, "it was over before it was interrupted")
-            there = int(self.done(self.cluster.covey(*count)))
+            self.interrupt_restore(ours, interruption)
+            there = int(self.done(self.cluster.covey(*ours, "count")))
             self.assertLess(there, keys)
             told = self.done(self.cluster.covey(*ours, "restore", self.backups, "--continue"))
             self.assertEqual(told.decode(), f"halves: {keys} of {keys} keys\n")
@@ -150,10 +159,8 @@ class BackupTest(ProcessTest):
         ours = self.add_keyspace("nights", KEYS)
         whole = json.loads(self.done(self.cluster.covey(*ours, "backup", self.backups, "--json")))
         self.done(self.cluster.covey("keyspace", "empty", "nights", "--yes"))
-        slow = self.cluster.start_covey(*ours, "restore", self.backups, "--in-flight", "1")
-        wait_until(lambda: any(self.backups.glob("*.restoring")), 30, "it has begun")
-        slow.send_signal(signal.SIGINT)
-        slow.communicate(timeout=60)
+        self.interrupt_restore(ours, signal.SIGINT)
+        self.assertTrue(any(self.backups.glob("*.restoring")))
         self.done(self.cluster.covey(*ours, "backup", self.backups))
         go_on = [*ours, "restore", self.backups, "--continue"]
         self.refused(self.cluster.covey(*go_on), 2, f"--at {whole['id']}")
@@ -226,6 +233,8 @@ class BackupTest(ProcessTest):
         self.write("lww", [{"key": f"slow {i}", "value": "v" * 1000} for i in range(KEYS)])
         slow = self.cluster.start_covey("backup", self.backups, "--rate", "1")
         wait_until(lambda: any(self.backups.glob("*/*.rows")), 30, "it has begun")
+        self.addCleanup(slow.kill)
+        slow.send_signal(signal.SIGSTOP)
         self.refused(self.cluster.covey("backup", self.backups), 3, "another 'covey backup'")
         slow.send_signal(signal.SIGKILL)
         slow.communicate()

@@ -1,6 +1,5 @@
 """boto3 on three data centres: global tables, and eventual reads that stay local."""
 
-import os
 import re
 import unittest
 from typing import Any
@@ -113,8 +112,6 @@ class RegionsTest(SdkCase):
         for name in "n1", "n2":
             cluster[name].freeze()
             self.addCleanup(cluster[name].thaw)
-            # The signal takes effect later. This waits until all threads have stopped.
-            os.waitid(os.P_PID, cluster[name].process.pid, os.WSTOPPED)
 
     def test_eventual_reads_need_no_other_region(self) -> None:
         cluster, client = self.start_with_distant_leader("600s")

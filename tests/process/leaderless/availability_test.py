@@ -5,6 +5,7 @@ import json
 import unittest
 
 from tests.harness.cluster import ProcessTest, wait_until
+from tests.harness.held_import import start_held_import
 
 RECOVERY_SECONDS = 30
 
@@ -107,13 +108,10 @@ class AvailabilityTest(ProcessTest):
     def test_an_import_goes_on_when_the_node_that_it_talks_to_dies(self):
         cluster = self.start_cluster(3)
         count = 20000
-        lines = cluster.home / "records.jsonl"
+        lines = [json.dumps({"key": f"k{i}", "value": f"v{i}" * 20}) for i in range(count)]
         acked = cluster.home / "acked"
-        with open(lines, "w", encoding="utf-8") as out:
-            for i in range(count):
-                out.write(json.dumps({"key": f"k{i}", "value": f"v{i}" * 20}) + "\n")
-        run = cluster.start_covey(
-            "import", lines, "--ack-log", acked, "--json", via="n1 n2 n3"
+        run, release = start_held_import(
+            self, cluster, lines, "--ack-log", acked, "--json", via="n1 n2 n3"
         )
         wait_until(
             lambda: (acked.exists() and acked.stat().st_size > 0) or run.poll() is not None,
@@ -122,6 +120,7 @@ class AvailabilityTest(ProcessTest):
         )
         self.assertIsNone(run.poll(), "the import was over before the node was killed")
         cluster["n1"].kill()
+        release()
         out, err = run.communicate(timeout=120)
         self.assertEqual(run.returncode, 0, err.decode())
         self.assertEqual(json.loads(out)["acknowledged"], count, err.decode())

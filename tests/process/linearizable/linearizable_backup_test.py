@@ -150,7 +150,11 @@ class SingleNodeTest(BackupCase):
         self.connect("default").mset({f"k{i}": "x" * 10_000 for i in range(500)})
         with self.cluster.start_covey("backup", self.backups, "--rate", 1) as backup:
             wait_until(self.has_written_rows, WAIT_SECONDS, "the backup to begin")
-            self.done(self.cluster.covey("keyspace", "empty", "default", "--yes"))
+            backup.send_signal(signal.SIGSTOP)
+            try:
+                self.done(self.cluster.covey("keyspace", "empty", "default", "--yes"))
+            finally:
+                backup.send_signal(signal.SIGCONT)
             _, error = backup.communicate(timeout=WAIT_SECONDS)
         self.assertEqual(backup.returncode, 3, error)
         self.assertIn(b"no longer has the snapshot", error)

@@ -1,6 +1,5 @@
 """The Memcached port: order, expiry, flushes, failures, limits, TLS and users."""
 
-import os
 import random
 import ssl
 import struct
@@ -26,12 +25,6 @@ from tests.harness.resp import Connection as RedisConnection
 
 PASSWORD = "a long password"
 SASL_LIST, SASL_AUTH, AUTH_ERROR = 0x20, 0x21, 0x20
-
-
-def freeze(node: Any) -> None:
-    """The signal alone may take longer than a request."""
-    node.freeze()
-    os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
 
 
 class ClusterTest(MemcachedCase):
@@ -80,7 +73,7 @@ class ClusterTest(MemcachedCase):
         self.assertEqual(client.text("flush_all 1"), "OK")
         wait_until(lambda: self.hits(client) == 0, WAIT_SECONDS, "the delayed flush happens")
         self.fill(client)
-        freeze(cluster["n3"])
+        cluster["n3"].freeze()
         self.assertIn(self.hits(client), range(1, len(SPREAD_KEYS)))
         lost = next(key for key in SPREAD_KEYS if client.get(key) is None)
         self.assertRegex(client.text(f"delete {lost}"), "^SERVER_ERROR ")
@@ -94,7 +87,7 @@ class ClusterTest(MemcachedCase):
     def test_a_write_that_has_timed_out_does_not_run_when_its_owner_resumes(self) -> None:
         cluster = self.start_memcached(2, knobs={})
         client = self.connect(cluster["n1"])
-        freeze(cluster["n2"])
+        cluster["n2"].freeze()
         replies = client.text("\r\n".join(f"ms {key} 1 k\r\nx" for key in SPREAD_KEYS))
         failed = [x for x in SPREAD_KEYS if f"HD k{x}" not in replies.split("\r\n")]
         self.assertGreater(len(failed), 1)

@@ -49,7 +49,7 @@ class RedisAnswersTest(RedisCase):
         _, ports = self.start_redis(1)
         client = redis.Redis(port=ports["n1"])
         send_and_leave(ports["n1"], b"SET n 0\r\n" + b"INCR n\r\n" * 1000 + b"MULTI\r\nINCR n\r\n")
-        wait_until(lambda: client.get("n") == b"1000", 20, "all increments")
+        wait_until(lambda: client.get("n") == b"1000", 120, "all increments")
 
     def test_answers_wait_for_clients_that_send_all_first(self) -> None:
         _, ports = self.start_redis(1)

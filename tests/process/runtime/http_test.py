@@ -148,12 +148,16 @@ class HealthTest(HttpTest):
     """Whether a node is alive, and whether it is to be sent requests."""
 
     def test_a_node_that_stops_is_alive_and_not_ready(self):
-        cluster = self.started(2)
+        # No timeout ends the put before the test thaws n2.
+        cluster = Cluster(2, None, {"links.timeout-ms": 60_000, "limits.drain-timeout-ms": 60_000})
+        self.own(cluster)
+        self.open_ports(cluster)
+        cluster.start()
         node = cluster["n1"]
         self.assertEqual(self.ask(node, "/health/ready")[0], 200)
         # A request that is under way keeps it from ending.
         cluster["n2"].freeze()
-        options = "--consistency", "ALL", "--timeout-ms", "8000"
+        options = "--consistency", "ALL", "--timeout-ms", "60000"
         put = cluster.start_covey("put", "key", "value", *options)
         self.addCleanup(put.communicate)
         wait_until(

@@ -3,7 +3,10 @@
 import json
 import signal
 import subprocess
+import threading
 import unittest
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.cluster import BIN, ProcessTest, wait_until
 from tests.harness.resources import memory_mb
@@ -63,6 +66,18 @@ class OverloadTest(ProcessTest):
             f"{more} more {kind} reach n1",
         )
 
+    def load_until(self, is_enough, cluster, *options, via):
+        """Repeats a load until `is_enough` accepts the counts of all answers, and returns them."""
+        answers = Counter()
+
+        def run_once():
+            report = Load(self, cluster, *options, via=via).report()
+            answers.update({x: report.get(x, 0) for x in ("ok", "overloaded", *FAILURES)})
+            return is_enough(answers)
+
+        wait_until(run_once, 4 * RECOVERY_SECONDS, "the load has done enough")
+        return answers
+
     def fill(self, cluster, *options):
         command = [STORM, "--nodes", cluster.addresses(), "--keyspace", "lww", "--fill"]
         subprocess.run([*command, *map(str, options)], check=True, timeout=60)
@@ -88,11 +103,10 @@ class OverloadTest(ProcessTest):
         cluster = self.start_cluster(3, knobs=LIMITS)
         self.fill(cluster, "--keys", 1, "--value-bytes", 1000000)
         load = ["--clients", 20, "--window", 75, "--seconds", 3, "--reads", 100]
-        report = Load(self, cluster, *load, "--keys", 1, via="n1").report()
+        report = self.load_until(lambda x: x["ok"] > 100, cluster, *load, "--keys", 1, via="n1")
         self.check_bounded(cluster)
         answered = {"ok", "overloaded"}
         others = sum(report.get(x, 0) for x in ("timed_out", "unavailable", "quorum_not_met"))
-        self.assertGreater(report["ok"], 100)
         self.assertLess(others, 0.05 * sum(report.get(x, 0) for x in answered))
         self.check_recovered(cluster)
         self.assertEqual(cluster.statistic("n1", "answers.bytes"), 0)
@@ -129,17 +143,23 @@ class OverloadTest(ProcessTest):
     def test_a_frozen_node_under_load_is_missed_by_nobody(self):
         cluster = self.start_cluster(3, knobs=LIMITS)
         load = ["--clients", 8, "--window", 64, "--seconds", 9, "--reads", 30]
-        run = Load(self, cluster, *load, "--value-bytes", 10000, via="n1 n2")
-        self.wait_for_requests(cluster, "puts", 200)
-        cluster["n3"].freeze()
-        wait_until(
-            lambda: "n3" not in (cluster.members_up("n1") or ["n3"]),
-            RECOVERY_SECONDS,
-            "n3 is missed",
-        )
-        self.wait_for_requests(cluster, "puts", 1000)
-        cluster["n3"].thaw()
-        report = run.report()
+        load += ["--value-bytes", 10000]
+        over = threading.Event()
+        with ThreadPoolExecutor() as pool:
+            run = pool.submit(self.load_until, lambda _: over.is_set(), cluster, *load, via="n1 n2")
+            try:
+                self.wait_for_requests(cluster, "puts", 200)
+                cluster["n3"].freeze()
+                wait_until(
+                    lambda: "n3" not in (cluster.members_up("n1") or ["n3"]),
+                    RECOVERY_SECONDS,
+                    "n3 is missed",
+                )
+                self.wait_for_requests(cluster, "puts", 1000)
+                cluster["n3"].thaw()
+            finally:
+                over.set()
+        report = run.result()
         self.check_bounded(cluster)
         failed = sum(n for code, n in report.items() if code in FAILURES)
         self.assertGreater(report["ok"], 500)

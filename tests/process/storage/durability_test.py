@@ -11,6 +11,7 @@ import sys
 import unittest
 
 from tests.harness.cluster import Cluster, ProcessTest, json_lines, record_bytes, wait_until
+from tests.harness.held_import import start_held_import
 from tests.harness.programs import ROOT
 
 SCRIPTS = ROOT / "scripts"
@@ -100,16 +101,8 @@ class DurabilityTest(ProcessTest):
 
     def begin_import(self, via):
         """Starts an import and returns it once a part is acknowledged."""
-        run = self.cluster.start_covey(
-            "import",
-            self.file,
-            "--ack-log",
-            self.acked_file,
-            "--timeout-ms",
-            "2000",
-            via=via,
-        )
-        self.addCleanup(self.end, run)
+        options = "--ack-log", self.acked_file, "--timeout-ms", 2000
+        run, self.release = start_held_import(self, self.cluster, self.lines, *options, via=via)
         wait_until(
             lambda: len(self.acked()) > len(self.records) // 10 or run.poll() is not None,
             60,
@@ -117,11 +110,6 @@ class DurabilityTest(ProcessTest):
         )
         self.assertIsNone(run.poll(), "the import was over before it was disturbed")
         return run
-
-    def end(self, run):
-        if run.poll() is None:
-            run.kill()
-        run.communicate()
 
     def finish_import(self, via):
         resumed = self.cluster.covey(
@@ -194,6 +182,7 @@ class DurabilityTest(ProcessTest):
         run = self.begin_import("n1 n2 n3")
         self.assertEqual(self.cluster["n1"].terminate(), 0)
         self.check_stopped_cleanly("n1")
+        self.release()
         out, err = run.communicate(timeout=120)
         self.assertEqual(run.returncode, 0, err.decode())
         self.cluster["n1"].start()

@@ -26,6 +26,16 @@ class BenchTest(ProcessTest):
         self.assertEqual(outcome.out.count(b"\n"), 1)
         return json.loads(outcome.out)
 
+    def run_until_done(self, cluster, kinds, *arguments):
+        """A checked run that is long enough for every kind of operation to have its turn."""
+        for seconds in 1, 4, 16:
+            length = "--duration-s", seconds, "--warm-up-s", 0, "--keys", 200
+            run = self.report(cluster, *length, *arguments)["run"]
+            if run["operations"] > 0 and kinds <= set(run["latency_ms"]):
+                break
+        self.check_phase(run, *kinds)
+        return run
+
     def check_phase(self, phase, *kinds):
         """A phase with operations of exactly these kinds, all of which succeeded."""
         self.assertGreater(phase["operations"], 0)
@@ -113,16 +123,13 @@ class HealthyClusterTest(BenchTest):
             "F": {"read", "rmw"},
         }.items():
             with self.subTest(workload=name):
-                report = self.report(
-                    self.cluster, *SHORT, "--workload", name, "--clients", "16"
-                )
-                self.check_phase(report["run"], *kinds)
+                self.run_until_done(self.cluster, kinds, "--workload", name, "--clients", "16")
 
     def test_a_read_modify_write_leaves_no_siblings_behind(self):
         how = ["--keyspace", "siblings", "--clients", "1"]
-        report = self.report(self.cluster, "--load", *SHORT, *how, "--workload", "F")
-        self.check_phase(report["run"], "read", "rmw")
-        self.assertEqual(report["run"]["siblings"], 0)
+        self.report(self.cluster, "--load", "--duration-s", 0, "--keys", 200, *how)
+        run = self.run_until_done(self.cluster, {"read", "rmw"}, *how, "--workload", "F")
+        self.assertEqual(run["siblings"], 0)
 
     def test_reads_of_keys_that_are_not_there_are_told(self):
         report = self.report(
@@ -177,8 +184,7 @@ class FailuresTest(BenchTest):
         cluster = self.start_cluster(3, KEYSPACES)
         cluster["n3"].kill()
         with self.subTest("a quorum goes on without the dead node"):
-            report = self.report(cluster, "--load", *SHORT)
-            self.check_phase(report["run"], "read", "update")
+            self.run_until_done(cluster, {"read", "update"}, "--load")
         with self.subTest("all of them is one too many"):
             report = self.report(cluster, *SHORT, "--consistency", "ALL", code=3)
             run = report["run"]

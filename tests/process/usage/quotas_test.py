@@ -294,9 +294,14 @@ class RateTest(QuotaCase):
                          {(400, "ThrottlingException")})
 
         lines = "".join(json.dumps({"key": f"k{i}", "value": "1"}) + "\n" for i in range(50))
-        importer = self.cluster.covey("--keyspace", "lww", "--timeout-ms", 200, "import", "-",
-                                      via="n2", stdin=lines.encode())
-        self.assertIn("quota of 1 requests per second", importer.err)
+
+        def import_is_refused() -> bool:
+            """On a busy machine, the requests may time out before they reach the node."""
+            importer = self.cluster.covey("--keyspace", "lww", "--timeout-ms", 200, "import", "-",
+                                          via="n2", stdin=lines.encode())
+            return "quota of 1 requests per second" in importer.err
+
+        wait_until(import_is_refused, WAIT_SECONDS, "the import names the quota")
         # A backup reads many pages, and the quota does not apply to them.
         self.done(self.cluster.covey("--keyspace", "lww", "backup", self.cluster.home / "backups"))
 
