@@ -5,9 +5,11 @@ Writes: redis-benchmark runs with and without the archiver and its feed, in turn
 the longest time from one point's instant until the next point is stored.
 Size: memory is the peak resident size of each command, with --keys and with a tenth of them.
 Table: one table has 1% of --items, and is restored alone and with all others.
+Presets: the standby has TLS and the 17 stored keyspaces of the combined presets.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import datetime
 import json
@@ -21,12 +23,17 @@ from typing import Any
 
 import checkout  # noqa: F401
 from feed import alter, leader_port
-from tables import Table
 from tests.harness import dynamodb
 from tests.harness.cluster import PORT_POOL, wait_until
+from tests.harness.preset_cluster import PresetCluster
 from tests.harness.resources import memory_mb
+from tests.harness.resp import Connection
 
 WAIT_SECONDS = 600
+
+
+def show(label: str, result: str) -> None:
+    print(f"{label:56}{result}", flush=True)
 
 
 @contextlib.contextmanager
@@ -76,33 +83,60 @@ class Follower:
         self.process.wait()
 
 
-def write(cluster: Any, writes: int, keys: int, pipeline: int = 1) -> tuple[float, float]:
-    """Returns the writes per second, and the milliseconds of the slowest."""
+def write(cluster: Any, writes: int, keys: int, pipeline: int = 1) -> float:
+    """Returns the writes per second."""
     command = f"redis-benchmark -h 127.0.0.1 -p {leader_port(cluster)} -t set --csv -c 50"
     command += f" -r {keys} -d 100 -n {writes} -P {pipeline}"
     report = subprocess.run(command.split(), capture_output=True, text=True, check=True)
     fields = report.stdout.splitlines()[-1].replace('"', "").split(",")
-    return float(fields[1]), float(fields[-1])
+    return float(fields[1])
 
 
-def measure_writes(asked: argparse.Namespace, table: Table) -> None:
+def write_and_probe(cluster: Any, writes: int) -> tuple[float, list[tuple[float, float]]]:
+    """Also returns the start and end of each write of one more client."""
+    probes = []
+    with concurrent.futures.ThreadPoolExecutor() as pool, Connection(leader_port(cluster)) as redis:
+        rate = pool.submit(write, cluster, writes, 100_000)
+        while not rate.done():
+            start = time.time()
+            redis.run(["SET", "probe", 1])
+            probes.append((start, time.time()))
+            time.sleep(0.003)
+    return rate.result(), probes
+
+
+def measure_writes(asked: argparse.Namespace) -> None:
     off, on, losses = [], [], []
+    waits: dict[str, list[float]] = {"during": [], "between": []}
     with running_cluster() as cluster:
-        writes = int(asked.seconds * write(cluster, 100_000, 100_000)[0])
+        writes = int(asked.seconds * write(cluster, 100_000, 100_000))
         for _ in range(asked.rounds):
             alter(cluster, "--feed", "off")
-            off.append(write(cluster, writes, 100_000))
+            off.append(write_and_probe(cluster, writes)[0])
             with Follower(cluster, "backup", cluster.home / "archive") as archiver:
-                on.append(write(cluster, writes, 100_000))
+                rate, probes = write_and_probe(cluster, writes)
+            on.append(rate)
             points = archiver.points
+            for start, end in probes:
+                is_in_point = any(x["instant"] - 0.1 < end and start < x["stored"] for x in points)
+                waits["during" if is_in_point else "between"].append(end - start)
             losses += [y["stored"] - x["instant"] for x, y in zip(points, points[1:])]
-    ratio = statistics.median(x[0] / y[0] for x, y in zip(on, off))
-    table.add("Write throughput, on against off", f"{ratio:.2f}")
-    table.add("Slowest write, on; off, ms", "; ".join(f"{max(y for _, y in x):.0f}" for x in (on, off)))
-    table.add("Longest possible loss, s", f"{max(losses):.1f}")
+    ratio = statistics.median(x / y for x, y in zip(on, off))
+    show("Write throughput, on against off", f"{ratio:.2f}")
+    for when, seconds in waits.items():
+        show(f"Slowest probe {when} points, ms", f"{1000 * max(seconds):.0f}")
+    show("Longest possible loss, s", f"{max(losses):.1f}")
 
 
-def measure_size(asked: argparse.Namespace, table: Table) -> None:
+def promote(standby: Any, location: os.PathLike) -> str:
+    with Follower(standby, "restore", location):
+        newest = "n1", "backup.newest_point_s"
+        wait_until(lambda: standby.statistic(*newest), WAIT_SECONDS, "the standby is loaded")
+        seconds = run(standby, "restore", location, "--promote")[0]
+        return f"{seconds + run(standby, 'set', 'first', 'write')[0]:.1f}"
+
+
+def measure_size(asked: argparse.Namespace) -> None:
     for keys in asked.keys // 10, asked.keys:
         with running_cluster() as cluster, running_cluster() as standby:
             location = cluster.home / "archive"
@@ -110,19 +144,15 @@ def measure_size(asked: argparse.Namespace, table: Table) -> None:
             with Follower(cluster, "backup", location) as archiver:
                 write(cluster, 100, 2**31 - 1)
                 wait_until(lambda: archiver.points[1:], WAIT_SECONDS, "the second point")
-                table.add(f"{keys:,} keys: read after 100 writes", str(archiver.points[1]["keys_read"]))
-                table.add(f"{keys:,} keys: archiver, MB", str(memory_mb(archiver)))
+                show(f"{keys:,} keys: read after 100 writes", str(archiver.points[1]["keys_read"]))
+                show(f"{keys:,} keys: archiver, MB", str(memory_mb(archiver)))
             restore = run(cluster, "--keyspace", "default", "restore", location, "--as", "copy")
-            table.add(f"{keys:,} keys: restore, s; MB", "{:.1f}; {}".format(*restore))
+            show(f"{keys:,} keys: restore, s; MB", "{:.1f}; {}".format(*restore))
             cluster.kill_all()
-            with Follower(standby, "restore", location):
-                time.sleep(5)
-                seconds = run(standby, "restore", location, "--promote")[0]
-                seconds += run(standby, "set", "first", "write")[0]
-            table.add(f"{keys:,} keys: promotion until the first write, s", f"{seconds:.1f}")
+            show(f"{keys:,} keys: promotion until the first write, s", promote(standby, location))
 
 
-def measure_table(asked: argparse.Namespace, table: Table) -> None:
+def measure_table(asked: argparse.Namespace) -> None:
     with running_cluster() as cluster:
         port = dynamodb.Connection(dynamodb.port_of(cluster["n1"]))
         for name, percent in ("Before", 50), ("Small", 1), ("After", 49):
@@ -141,11 +171,27 @@ def measure_table(asked: argparse.Namespace, table: Table) -> None:
         run(cluster, "backup", location)
         one = run(cluster, "restore", location, "--table", "Small", "--as", "Copy")[0]
         whole = run(cluster, "--keyspace", "dynamodb", "restore", location, "--as", "copy")[0]
-        table.add("Restoring a table of 1%, against all", f"{one / whole:.3f}")
+        show("Restoring a table of 1%, against all", f"{one / whole:.3f}")
+
+
+def measure_presets(asked: argparse.Namespace) -> None:
+    with contextlib.ExitStack() as stack:
+        primary, standby = (
+            stack.enter_context(contextlib.closing(PresetCluster(3, True))) for _ in range(2)
+        )
+        primary.start()
+        standby.start()
+        location = primary.home / "archive"
+        with Follower(primary, "backup", location):
+            newest = "n1", "backup.newest_point_s"
+            wait_until(lambda: primary.statistic(*newest), WAIT_SECONDS, "all have a point")
+        primary.kill_all()
+        show("All presets: promotion until the first write, s", promote(standby, location))
 
 
 def main() -> None:
     parts = {"writes": measure_writes, "size": measure_size, "table": measure_table}
+    parts["presets"] = measure_presets
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
@@ -157,9 +203,7 @@ def main() -> None:
     asked = parser.parse_args()
     for name, measure in parts.items():
         if asked.only in (None, name):
-            table = Table([name.capitalize(), "Result"])
-            measure(asked, table)
-            print(table, end="\n\n", flush=True)
+            measure(asked)
 
 
 if __name__ == "__main__":

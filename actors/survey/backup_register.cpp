@@ -79,6 +79,7 @@ void backup_register::adopt(const wire::BackupRecord& x) {
   out.last_backup_s
     = std::max(x.completed_us() / 1'000'000, points.newest_ms() / 1000);
   out.cluster_id = x.cluster_id();
+  out.archiver_failing = points.problem().empty() ? 0 : 1;
   out.oldest_point_s = (points.oldest_ms() + 999) / 1000;
   out.newest_point_s = points.newest_ms() / 1000;
   out.point_deadline_s = points.deadline_ms() / 1000;

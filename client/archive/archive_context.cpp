@@ -10,6 +10,23 @@
 
 namespace covey::client {
 
+namespace {
+
+using std::chrono::microseconds;
+
+template <class Clock>
+microseconds time_on() {
+  return std::chrono::duration_cast<microseconds>(
+    Clock::now().time_since_epoch());
+}
+
+uint64_t steady_ms_plus(microseconds offset) {
+  return static_cast<uint64_t>(
+    (time_on<std::chrono::steady_clock>() + offset).count() / 1000);
+}
+
+} // namespace
+
 bool sleep_unless_interrupted(uint64_t ms, const std::function<bool()>& wakes) {
   using clock = std::chrono::steady_clock;
   auto end = clock::now() + std::chrono::milliseconds{ms};
@@ -69,7 +86,7 @@ wire::StatusReply archive_context::describe() {
     = cluster_ms
       - std::max(sent_ms,
                  std::min(cluster_ms, static_cast<int64_t>(wall_clock_ms())));
-  cluster_lead_ms_ = std::abs(lead_ms) > tolerance_ms ? lead_ms : 0;
+  choose_clock(std::abs(lead_ms) > tolerance_ms ? lead_ms : 0);
   if (!status.has_cluster_id())
     throw backup_error{
       "continuous backup needs release 0.5.0; upgrade all nodes"};
@@ -81,12 +98,24 @@ wire::StatusReply archive_context::describe() {
   return status;
 }
 
+void archive_context::choose_clock(int64_t cluster_lead_ms) {
+  // In this order, a pause between the readings only makes a point's time
+  // later.
+  auto steady = time_on<std::chrono::steady_clock>();
+  auto ours = time_on<std::chrono::system_clock>() - steady;
+  auto theirs = ours + std::chrono::milliseconds{cluster_lead_ms};
+  auto old = offset_.load();
+  offset_
+    = old.count() != 0 && abs(ours - old) < abs(theirs - old) ? ours : theirs;
+  earliest_offset_ = std::min(ours, theirs);
+}
+
 uint64_t archive_context::now_ms() const {
-  return wall_clock_ms() + static_cast<uint64_t>(cluster_lead_ms_.load());
+  return steady_ms_plus(offset_);
 }
 
 uint64_t archive_context::earliest_now_ms() const {
-  return std::min(wall_clock_ms(), now_ms());
+  return steady_ms_plus(earliest_offset_);
 }
 
 } // namespace covey::client

@@ -53,7 +53,8 @@ public:
   void expect_cluster(uint64_t id) {
     cluster_id_ = id;
   }
-  /// This machine's time, or the cluster's if they differ much.
+  /// Valid after `describe`. If this machine's clock and the cluster's differ,
+  /// it follows the one that has not jumped, and at first the cluster's.
   uint64_t now_ms() const;
   /// The earlier of those times, so that one wrong clock deletes nothing.
   uint64_t earliest_now_ms() const;
@@ -65,8 +66,12 @@ public:
   problem_list problems{"backup"};
 
 private:
+  void choose_clock(int64_t cluster_lead_ms);
+
   std::atomic<uint64_t> cluster_id_{0};
-  std::atomic<int64_t> cluster_lead_ms_{0};
+  /// From the steady clock.
+  std::atomic<std::chrono::microseconds> offset_{};
+  std::atomic<std::chrono::microseconds> earliest_offset_{};
 };
 
 } // namespace covey::client

@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t max_full_period_ms = uint64_t{7} * 24 * 3600 * 1000;
 constexpr uint64_t max_expiry_period_ms = uint64_t{3600} * 1000;
+constexpr uint64_t default_keep_s = uint64_t{35} * 24 * 3600;
 constexpr uint64_t archiver_tick_ms = 500;
 
 class archiver {
@@ -57,7 +58,9 @@ private:
   wire::BackupRecord::Points announced_;
   uint64_t announced_ms_ = 0;
   /// When no task was last failing.
-  uint64_t healthy_ms_ = context_.now_ms();
+  uint64_t healthy_ms_ = 0;
+  /// Without --keep, that of the previous run.
+  std::atomic<uint64_t> keep_s_{opts_.archive.keep_s};
   std::atomic<uint64_t> oldest_ms_{0};
   std::mutex mutex_;
   keyspace_map keyspaces_;
@@ -67,6 +70,8 @@ void archiver::load_description() {
   auto number = descriptions_.newest();
   description_ = number != 0 ? descriptions_.read(number) : backup_manifest{};
   context_.expect_cluster(description_.point.cluster_id);
+  if (keep_s_ == 0)
+    keep_s_ = number != 0 ? description_.point.keep_s : default_keep_s;
   while (context_.describe().cluster_id() == 0) {
     wire::StatusRequest request;
     request.set_basic(true);
@@ -96,11 +101,12 @@ void archiver::record_description(const wire::StatusReply& status) {
   add_description(opts_, context_.kv, status, next);
   next.point.cluster_id = status.cluster_id();
   next.point.interval_s = opts_.archive.interval_s;
+  next.point.keep_s = keep_s_;
   next.point.number = description_.point.number + 1;
   next.time_ms = std::max(context_.now_ms(), description_.time_ms + 1);
   // Most epochs only move or split partitions.
   if (next.description.text != description_.description.text
-      || opts_.keyspace_given
+      || opts_.keyspace_given || next.point.keep_s != description_.point.keep_s
       || next.point.interval_s != description_.point.interval_s
       || next.description.secrets != description_.description.secrets
       || next.point.cluster_id != description_.point.cluster_id
@@ -135,11 +141,20 @@ void archiver::follow_keyspaces(const wire::StatusReply& status) {
 void archiver::announce() {
   auto now_ms = context_.now_ms();
   auto newest_ms = now_ms;
-  for (const auto& [name, x] : keyspaces())
+  uint64_t latest_ms = 0;
+  for (const auto& [name, x] : keyspaces()) {
     newest_ms = std::min(newest_ms, x.points->state().complete_ms);
+    latest_ms = std::max(latest_ms, x.points->state().point_ms);
+  }
+  context_.problems.attempt("the clock", [&] {
+    if (latest_ms > now_ms + point_grace_ms)
+      throw backup_error{"a wrong clock has dated the newest points in the "
+                         "future, so --at cannot select "
+                         "them; correct the clocks, and use a new location"};
+  });
   wire::BackupRecord::Points next;
   next.set_problem(context_.problems.first());
-  if (next.problem().empty())
+  if (next.problem().empty() || healthy_ms_ == 0)
     healthy_ms_ = now_ms;
   auto interval_ms = 1000 * opts_.archive.interval_s;
   next.set_oldest_ms(newest_ms != 0 ? oldest_ms_.load() : 0);
@@ -195,7 +210,7 @@ void archiver::merge_points() {
 }
 
 void archiver::apply_retention() {
-  auto keep_ms = 1000 * opts_.archive.keep_s;
+  auto keep_ms = 1000 * keep_s_;
   auto expire = [&] {
     auto followed = keyspaces();
     auto now_ms = context_.earliest_now_ms();

@@ -90,10 +90,10 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
   auto time_ms
     = opts.at.empty() ? UINT64_MAX : parse_time(opts.at, wall_clock_ms());
   if (!time_ms)
-    refuse_choice(
-      "there is no backup " + opts.at + where
-      + "; give an ID from 'covey verify', a time "
-        "with its zone such as 2027-01-05T14:03:00Z, or an age such as 10m");
+    refuse_choice("there is no backup " + opts.at + where
+                  + "; give an ID from 'covey verify', a time "
+                    "with its zone such as 2027-01-05T14:03:00Z, or an age in "
+                    "one unit such as 90m");
   std::string why_none = "there is no backup";
   auto result = points_at(
     location, *time_ms,
@@ -103,6 +103,13 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
     },
     why_none);
   auto points_ms = result.chain.empty() ? 0 : result.chain.back().time_ms;
+  // A wrong time zone or an unset variable would restore the accident itself.
+  constexpr uint64_t clock_tolerance_ms = 60'000;
+  if (opts.at.empty()
+        ? opts.archive.has_at && points_ms != 0
+        : *time_ms > std::max(wall_clock_ms(), points_ms) + clock_tolerance_ms)
+    refuse_choice("--at is empty or in the future; it is now "
+                  + time_text(wall_clock_ms()));
   for (auto id = ids.rbegin();
        id != ids.rend() && start_of_backup(*id) >= points_ms; ++id) {
     if (start_of_backup(*id) > *time_ms)

@@ -19,13 +19,21 @@ constexpr size_t manifest_header_bytes = manifest_salt_bytes + 16;
 
 constexpr size_t max_manifest_bytes = 256 << 20;
 
+std::unique_ptr<object_store> open_store(const options& opts) {
+  if (opts.directory.rfind("s3://", 0) == 0)
+    return open_bucket(opts.directory, opts.archive.s3);
+  if (opts.directory.find("://") < opts.directory.find('/'))
+    throw backup_error{
+      "the location must be a directory or s3://BUCKET/PREFIX; give the "
+      "service's URL with --s3-endpoint",
+      backup_error::kind::usage};
+  return open_directory(opts.directory);
+}
+
 } // namespace
 
 backup_location::backup_location(const options& opts)
-  : store_(opts.directory.rfind("s3://", 0) == 0
-             ? open_bucket(opts.directory, opts.archive.s3)
-             : open_directory(opts.directory)),
-    password_(opts.archive.encryption_key) {}
+  : store_(open_store(opts)), password_(opts.archive.encryption_key) {}
 
 std::string backup_location::key_for(std::string_view header) {
   std::lock_guard<std::mutex> guard{mutex_};

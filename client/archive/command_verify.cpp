@@ -146,7 +146,7 @@ void verification::add_series(const point_series& series) {
   backup_manifest newest;
   auto check = [&] {
     if (last == 0)
-      report_damage("the keyspace has no point");
+      report_damage("no point is stored; see the archiver's log");
     newest = series.read(last);
     oldest = series.chain(first).back();
     for (auto number = first; reads_files_ && number <= last; ++number)

@@ -48,8 +48,11 @@ void keyspace_archiver::take_point() {
                              newest.time_ms
                                + 2000 * context_.opts.archive.scan_interval_s);
     std::lock_guard<std::mutex> guard{mutex_};
-    state_ = {newest.point.number, newest.time_ms,
-              std::max({state_.complete_ms, newest.time_ms, complete_ms})};
+    state_
+      = {newest.point.number, newest.time_ms,
+         std::max({state_.complete_ms,
+                   newest.time_ms <= context_.now_ms() + 1 ? newest.time_ms : 0,
+                   complete_ms})};
   };
   taker_.load();
   note(0);

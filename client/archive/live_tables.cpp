@@ -56,7 +56,7 @@ live_tables::first_page(const std::string& prefix) const {
   return result;
 }
 
-bool live_tables::swap(const std::vector<change>& changes) const {
+bool live_tables::change_if(const std::vector<change>& changes) const {
   transaction steps;
   for (const auto& x : changes) {
     if (x.expected.empty())
@@ -89,9 +89,9 @@ bool live_tables::create(ddb::table_record& table) const {
     std::string next;
     core::byte_writer{next}.u32(id);
     ddb::plan_creation(table, id, wall_clock_ms());
-    if (swap({{ddb::catalog_counter_key(), counter, next}})
-        && swap({{ddb::name_key(table.name), {}, ddb::record_key(id)},
-                 {ddb::record_key(id), {}, stored_record(table)}}))
+    if (change_if({{ddb::catalog_counter_key(), counter, next}})
+        && change_if({{ddb::name_key(table.name), {}, ddb::record_key(id)},
+                      {ddb::record_key(id), {}, stored_record(table)}}))
       return true;
   }
   return false;
@@ -125,9 +125,10 @@ uint64_t live_tables::fill(const ddb::table_record& table,
   auto active = table;
   ++active.revision;
   active.counted_ms = 0;
+  active.restored.time_ms = from.time_ms;
   active.restored.is_in_progress = false;
   auto key = ddb::record_key(table.schema.id);
-  if (swap({{key, stored_record(table), stored_record(active)}}))
+  if (change_if({{key, stored_record(table), stored_record(active)}}))
     return items;
   if (auto now = get(key);
       now.empty() || table_of_stored(now).schema.is_deleted)

@@ -25,7 +25,7 @@ public:
     std::string next;
   };
   /// Applies all changes if all keys have their expected values.
-  bool swap(const std::vector<change>& changes) const;
+  bool change_if(const std::vector<change>& changes) const;
 
   /// Gives the table an ID, and adds it to the catalog. False if its name is
   /// taken.

@@ -159,13 +159,22 @@ std::optional<backup_manifest> point_series::find(uint64_t number,
 
 backup_chain point_series::chain(uint64_t number, uint64_t after) const {
   auto full = after == 0 ? full_up_to(number) : 0;
+  // The original points can stand in for a damaged one.
+  auto merged_form = [this](uint64_t of) -> std::optional<backup_manifest> {
+    try {
+      return read(of, point_form::merged);
+    } catch (const backup_error& error) {
+      if (!error.is_data_loss())
+        throw;
+      return std::nullopt;
+    }
+  };
   backup_chain result;
   while (number > after) {
     // A merged point has whole keys, so it also fits on any point in its range.
-    auto next = number <= full ? read(full, point_form::full)
-                : number % points_per_merge == 0
-                  ? find(number, point_form::merged)
-                  : std::nullopt;
+    auto next = number <= full                   ? read(full, point_form::full)
+                : number % points_per_merge == 0 ? merged_form(number)
+                                                 : std::nullopt;
     if (!next || next->point.base < after)
       next = read(number);
     if (!result.empty() && next->point.number == number

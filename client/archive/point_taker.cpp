@@ -49,9 +49,9 @@ void point_taker::turn_feed_on() const {
   std::lock_guard<std::mutex> guard{one_change};
   if (auto reply = context_.kv.change_keyspace(request, how_);
       reply.code() != 0)
-    throw backup_error{"cannot turn the change feed on: " + reply.text()
-                       + "; an administrator can run 'covey keyspace alter "
-                       + how_.keyspace + " --feed keys'"};
+    throw backup_error{
+      "cannot turn the change feed on: " + reply.text()
+      + "; run the archiver as an administrator, at least once"};
   std::fprintf(
     stderr, "covey: backup: keyspace %s now has a change feed of its keys.\n",
     how_.keyspace.c_str());

@@ -7,6 +7,7 @@
 #include "covey/messages/network/digest.hpp"
 
 #include <curl/curl.h>
+#include <filesystem>
 #include <pugixml.hpp>
 
 namespace covey::client {
@@ -105,11 +106,16 @@ std::string uri_escaped(std::string_view text, std::string_view kept) {
 
 s3_client::s3_client(s3_options options) : options_(std::move(options)) {
   curl_global_init(CURL_GLOBAL_DEFAULT);
+  auto key = read_s3_credentials(options_.credentials_file);
+  if (std::error_code ignored;
+      std::filesystem::is_fifo(options_.credentials_file, ignored))
+    piped_key_ = key;
 }
 
 s3_response s3_client::attempt(void* curl, const s3_request& request) const {
   // The file is read for each request, so that keys can be rotated.
-  auto key = read_s3_credentials(options_.credentials_file);
+  auto key
+    = piped_key_ ? *piped_key_ : read_s3_credentials(options_.credentials_file);
   auto lines = request.headers;
   if (!key.token.empty())
     lines.push_back("x-amz-security-token: " + key.token);
@@ -155,6 +161,8 @@ s3_response s3_client::attempt(void* curl, const s3_request& request) const {
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &result.status);
     if (!result.ok())
       read_error(result);
+  } else if (code == CURLE_ABORTED_BY_CALLBACK) {
+    result.cause = "interrupted";
   } else {
     auto lacks_trust = code == CURLE_PEER_FAILED_VERIFICATION
                        || code == CURLE_SSL_CACERT_BADFILE;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/client/archive/s3_credentials.hpp"
 #include "covey/client/backup/object_store.hpp"
 #include "covey/client/command/options.hpp"
 
@@ -53,6 +54,8 @@ private:
   s3_response attempt(void* curl, const s3_request& request) const;
 
   s3_options options_;
+  /// Set if the credentials file can be read only once.
+  std::optional<s3_credentials> piped_key_;
   /// Until then the endpoint may be wrong, so errors are retried only briefly.
   std::atomic<bool> has_responded_{false};
   std::mutex mutex_;

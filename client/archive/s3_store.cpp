@@ -50,7 +50,9 @@ public:
            + (token.empty() ? ""
                             : "continuation-token=" + uri_escaped(token) + '&')
            + "delimiter=%2F&list-type=2&prefix=" + uri_escaped(prefix)});
-      check(response, "list", folder);
+      // That code means that the endpoint has a path, and is reported below.
+      if (response.code != "NoSuchKey")
+        check(response, "list", folder);
       pugi::xml_document xml;
       auto is_valid
         = bool{xml.load_buffer(response.body.data(), response.body.size())};
@@ -194,7 +196,6 @@ std::unique_ptr<object_store> open_bucket(std::string location,
                        "such as https://s3."
                          + chosen.region + ".amazonaws.com",
                        backup_error::kind::usage};
-  read_s3_credentials(chosen.credentials_file);
   return std::make_unique<s3_store>(location, chosen);
 }
 

@@ -71,33 +71,37 @@ void saved_table::for_each_item(
                   });
 }
 
-std::string folder_of_table_backup(const std::string& id) {
+std::string folder_of_table_backup(const std::string& keyspace,
+                                   const std::string& id) {
   // Any writer of the keyspace can store an ID, which must not name another
   // folder.
   if (id.empty()
       || id.find_first_not_of("0123456789abcdef-") != std::string::npos)
     throw backup_error{"the backup's ID is invalid"};
-  return table_backups_folder + ('/' + id);
+  // A restored copy of the keyspace has the same IDs.
+  return table_backups_folder + ('/' + keyspace + '@' + id);
 }
 
-saved_table find_saved_table(backup_location& location,
-                             const std::string& keyspace,
-                             const ddb::restore_source& source) {
+std::optional<saved_table> find_saved_table(backup_location& location,
+                                            const std::string& keyspace,
+                                            const ddb::restore_source& source) {
   saved_table result{location.store(), {}, keyspace, source.table_id};
   if (source.is_copy) {
-    result.chain = {location.backup(folder_of_table_backup(source.backup))};
-    if (result.chain.back().find(keyspace) == nullptr)
-      throw backup_error{"the backup is of another keyspace; restore it with "
-                         "'covey restore --table'"};
+    auto folder = folder_of_table_backup(keyspace, source.backup);
+    auto names = location.store().list(folder);
+    if (std::count(names.begin(), names.end(), "manifest.json") == 0)
+      return std::nullopt;
+    result.time_ms = result.chain.emplace_back(location.backup(folder)).time_ms;
     return result;
   }
   point_series series{location, keyspace};
   for (auto number = series.at(source.time_ms); number != 0; --number) {
     result.chain = series.chain(number);
+    auto point_ms = result.time_ms = result.chain.back().time_ms;
     for (const auto& table : result.all_tables())
       if (table.schema.id == source.table_id)
         return result;
-    auto point_ms = result.chain.back().time_ms;
+
     result.chain.clear();
     if (point_ms < source.table_created_ms)
       return result;
@@ -106,19 +110,32 @@ saved_table find_saved_table(backup_location& location,
         && point_ms > source.table_created_ms + table_clock_doubt_ms)
       break;
   }
-  throw backup_error{"the archive has no point of table " + source.table
-                     + " at " + time_text(source.time_ms)};
+  return std::nullopt;
 }
 
-void write_table_backup(backup_location& location, const std::string& keyspace,
+bool write_table_backup(backup_location& location, const std::string& keyspace,
                         ddb::backup_record& backup, const heartbeat& beat) {
-  auto from = find_saved_table(
-    location, keyspace,
-    ddb::restored_table(backup.table, {}, backup.data_ms).restored);
-  if (from.chain.empty())
-    throw backup_error{"the point lacks table " + backup.table.name};
+  auto count = [&](const backup_row&, const std::string& value) {
+    beat();
+    ++backup.items;
+    backup.bytes += ddb::decode_stored_item(value).size;
+  };
+  auto source = ddb::restored_table(backup.table, {}, backup.data_ms).restored;
+  auto copy = source;
+  copy.backup = backup.id;
+  copy.is_copy = true;
+  // A restore of the keyspace can bring back a job that has finished since.
+  if (auto finished = find_saved_table(location, keyspace, copy)) {
+    finished->for_each_item(count);
+    backup.created_ms = backup.data_ms = finished->time_ms;
+    return true;
+  }
+  auto found = find_saved_table(location, keyspace, source);
+  if (!found || found->chain.empty())
+    return false;
+  const auto& from = *found;
   auto manifest = from.chain.back();
-  manifest.id = folder_of_table_backup(backup.id);
+  manifest.id = folder_of_table_backup(keyspace, backup.id);
   manifest.only = keyspace;
   manifest.point = {};
   auto& ks = manifest.keyspaces.front();
@@ -127,10 +144,8 @@ void write_table_backup(backup_location& location, const std::string& keyspace,
   part_writer out{
     location.target(manifest.id, network::generate_password(), ks.settings)};
   from.for_each_item([&](const backup_row& row, const std::string& value) {
-    beat();
+    count(row, value);
     out.add(row);
-    ++backup.items;
-    backup.bytes += ddb::decode_stored_item(value).size;
   });
   out.add({0, ddb::record_key(from.id),
            record_of_string(stored_record(backup.table))});
@@ -138,6 +153,7 @@ void write_table_backup(backup_location& location, const std::string& keyspace,
   ks.parts = out.finish();
   beat();
   location.write(manifest.id + "/manifest.json", manifest);
+  return true;
 }
 
 } // namespace covey::client

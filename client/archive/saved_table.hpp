@@ -19,6 +19,8 @@ struct saved_table {
   backup_chain chain;
   std::string keyspace;
   uint32_t id = 0;
+  /// Of the items.
+  uint64_t time_ms = 0;
 
   /// The complete tables of the chain's catalog.
   std::vector<ddb::table_record> all_tables() const;
@@ -28,13 +30,16 @@ struct saved_table {
 };
 
 /// The table in a backup of its own, or in the newest point up to the time.
-saved_table find_saved_table(backup_location& location,
-                             const std::string& keyspace,
-                             const ddb::restore_source& source);
+/// Nothing if the location does not have that.
+std::optional<saved_table> find_saved_table(backup_location& location,
+                                            const std::string& keyspace,
+                                            const ddb::restore_source& source);
 
-std::string folder_of_table_backup(const std::string& id);
-/// Copies the table out of its point, and counts its items.
-void write_table_backup(backup_location& location, const std::string& keyspace,
+std::string folder_of_table_backup(const std::string& keyspace,
+                                   const std::string& id);
+/// Copies the table out of its point, and counts its items. False if the
+/// location lacks the point.
+bool write_table_backup(backup_location& location, const std::string& keyspace,
                         ddb::backup_record& backup, const heartbeat& beat);
 
 /// The value of a table's `record_key`, and its inverse.

@@ -8,12 +8,23 @@
 #include "covey/client/import/importer.hpp"
 
 #include <algorithm>
+#include <future>
 
 namespace covey::client {
 
 namespace {
 
-constexpr uint64_t standby_poll_ms = 2000;
+constexpr uint64_t min_standby_poll_ms = 1000;
+constexpr uint64_t max_standby_poll_ms = 30'000;
+
+struct followed_points {
+  standby_keyspace keyspace;
+  bool is_claimed = false;
+  /// Of the applied point.
+  uint64_t time_ms = 0;
+  /// Gives the new time, or 0 after an error.
+  std::future<uint64_t> running{};
+};
 
 class standby {
 public:
@@ -30,6 +41,13 @@ private:
   /// Takes over the archive's keyspaces, or returns an exit code.
   int claim_keyspaces();
   void drop_removed_keyspaces();
+  /// Calls `f` for all keyspaces at once, and throws the first error.
+  void in_parallel(
+    const std::function<void(const std::string&, followed_points&)>& f);
+  /// Starts a thread for each idle keyspace, so that a long reload delays no
+  /// other. Returns the time up to which the standby is complete.
+  uint64_t apply_points();
+  void warn_of_gaps() const;
 
   const options& opts_;
   client& kv_;
@@ -37,7 +55,8 @@ private:
   /// Only with the keyspaces to follow.
   backup_manifest description_;
   wire::StatusReply status_;
-  std::map<std::string, standby_keyspace> keyspaces_;
+  problem_list problems_{"restore"};
+  std::map<std::string, followed_points> keyspaces_;
 };
 
 void standby::refresh() {
@@ -75,25 +94,39 @@ bool standby::is_superseded() const {
   return std::any_of(status_.keyspaces().begin(), status_.keyspaces().end(),
                      [this](const auto& here) {
                        auto own = keyspaces_.find(here.name());
-                       return own != keyspaces_.end()
-                                ? own->second.token() != here.standby()
+                       return own != keyspaces_.end() && own->second.is_claimed
+                                ? own->second.keyspace.token() != here.standby()
                                 : (here.standby() & promotion_flag) != 0
                                     && description_.find(here.name())
                                          != nullptr;
                      });
 }
 
+void standby::in_parallel(
+  const std::function<void(const std::string&, followed_points&)>& f) {
+  std::vector<std::future<void>> threads;
+  threads.reserve(keyspaces_.size());
+  for (auto& [name, x] : keyspaces_)
+    threads.push_back(std::async(std::launch::async, f, name, std::ref(x)));
+  for (auto& thread : threads)
+    thread.get();
+}
+
 void standby::drop_removed_keyspaces() {
   for (auto i = keyspaces_.begin(); i != keyspaces_.end();) {
     const auto* saved = description_.find(i->first);
     const auto* here = find_keyspace(status_, i->first);
-    if (saved != nullptr && here != nullptr
-        && saved->settings.policy() == here->policy()) {
+    auto is_gone = saved == nullptr || here == nullptr
+                   || saved->settings.policy() != here->policy();
+    if (!is_gone && i->second.is_claimed) {
       ++i;
       continue;
     }
-    if (here != nullptr)
-      i->second.remove();
+    i->second.running = {};
+    // A keyspace with a port stays until the promotion moves the port.
+    if (here != nullptr && here->serves().empty() && i->second.is_claimed)
+      i->second.keyspace.remove();
+    problems_.forget("keyspace " + i->first);
     i = keyspaces_.erase(i);
     status_ = checked_reply(kv_.describe(opts_.request));
   }
@@ -126,37 +159,80 @@ int standby::claim_keyspaces() {
       target.warn_of_settings(*ks, *here, false);
     auto created = ks->settings;
     created.clear_standby();
-    keyspaces_.try_emplace(created.name(), opts_, kv_, location_,
-                           here != nullptr ? *here : created);
+    keyspaces_.emplace(created.name(),
+                       followed_points{{opts_, kv_, location_,
+                                        here != nullptr ? *here : created}});
   }
+  if (!wanted.empty())
+    in_parallel([this](const std::string& name, followed_points& x) {
+      if (!x.is_claimed)
+        x.keyspace.claim(description_.find(name)->settings);
+      x.is_claimed = true;
+    });
   return exits::done;
+}
+
+uint64_t standby::apply_points() {
+  auto result
+    = wall_clock_ms() / point_grace_ms * point_grace_ms + point_grace_ms;
+  for (auto& [name, x] : keyspaces_) {
+    if (x.running.valid()
+        && x.running.wait_for(std::chrono::seconds{0})
+             == std::future_status::ready)
+      x.time_ms = std::max(x.time_ms, x.running.get());
+    if (!x.running.valid() && x.is_claimed)
+      x.running
+        = std::async(std::launch::async,
+                     [this, task = "keyspace " + name, &keyspace = x.keyspace] {
+                       uint64_t time_ms = 0;
+                       problems_.attempt(task, [&] {
+                         time_ms = keyspace.catch_up();
+                       });
+                       return time_ms;
+                     });
+    if (const auto* ks = description_.find(name);
+        ks != nullptr && is_linearizable(ks->settings))
+      result = std::min(result, x.time_ms);
+  }
+  return result;
+}
+
+void standby::warn_of_gaps() const {
+  for (const auto& name : description_.point.new_keyspaces)
+    if (description_.find(name) == nullptr)
+      print_warning(
+        "restore", "keyspace " + name
+                     + " has no data, because it was new and had no point yet");
+  for (const auto& x : status_.keyspaces())
+    if (x.standby() != 0 && keyspaces_.count(x.name()) == 0)
+      print_warning("restore",
+                    "keyspace " + x.name()
+                      + " is not in the archive, and stays a standby; run "
+                        "'covey keyspace alter "
+                      + x.name() + " --standby 0' to use or remove it");
 }
 
 int standby::follow() {
   refresh();
   if (is_superseded())
-    throw backup_error{"the cluster is being promoted; if that was "
-                       "interrupted, repeat --promote",
-                       backup_error::kind::usage};
+    throw backup_error{
+      "the cluster is being promoted; if that was "
+      "interrupted, repeat --promote, or set --standby 1 to follow anew",
+      backup_error::kind::usage};
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
-  problem_list problems{"restore"};
+  if (description_.description.secrets.empty() && description_.only.empty())
+    print_warning("restore", "the archive has no passwords or access keys for "
+                             "a promotion; if applications "
+                             "need any, give the archiver --secrets-key-file");
   wire::BackupRecord::Points announced;
-  std::map<std::string, uint64_t> times;
+  // The first load may take hours, and counts as late only while it fails.
+  auto healthy_ms = wall_clock_ms();
   for (uint64_t pause_ms = 0; sleep_unless_interrupted(pause_ms);
-       pause_ms = standby_poll_ms) {
-    auto newest_ms
-      = wall_clock_ms() / point_grace_ms * point_grace_ms + point_grace_ms;
-    for (auto& x : keyspaces_) {
-      auto is_current = problems.attempt("keyspace " + x.first, [&] {
-        times[x.first] = x.second.catch_up();
-      });
-      const auto* ks = description_.find(x.first);
-      if (!is_current || (ks != nullptr && is_linearizable(ks->settings)))
-        newest_ms = std::min(newest_ms, times[x.first]);
-    }
+       pause_ms = std::clamp(500 * description_.point.interval_s,
+                             min_standby_poll_ms, max_standby_poll_ms)) {
     auto has_ended = false;
-    problems.attempt("the keyspaces", [&] {
+    problems_.attempt("the keyspaces", [&] {
       refresh();
       if ((has_ended = is_superseded()))
         return;
@@ -170,15 +246,19 @@ int standby::follow() {
         stderr);
       break;
     }
+    auto newest_ms = apply_points();
+    if (problems_.first().empty())
+      healthy_ms = wall_clock_ms();
     wire::BackupRecord::Points next;
     next.set_newest_ms(std::min(newest_ms, wall_clock_ms()));
-    next.set_deadline_ms(newest_ms + 2 * idle_point_period_ms
+    next.set_deadline_ms((newest_ms != 0 ? newest_ms : healthy_ms)
+                         + 2 * idle_point_period_ms
                          + 3000 * description_.point.interval_s);
-    next.set_problem(problems.first());
+    next.set_problem(problems_.first());
     if (!opts_.keyspace_given
         && (next.deadline_ms() != announced.deadline_ms()
             || next.problem() != announced.problem()))
-      problems.attempt("the report to monitoring", [&] {
+      problems_.attempt("the report to monitoring", [&] {
         announce_points(opts_, kv_, next);
         announced = next;
       });
@@ -208,13 +288,11 @@ int standby::promote() {
     return uses_description ? settings.finish(false, true) : exits::done;
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
-  std::string lines;
-  for (auto& [name, x] : keyspaces_) {
-    auto time = time_text(x.catch_up());
-    lines += (opts_.json ? json_text({{"keyspace", name}, {"time", time}})
-                         : (name + ": promoted as of ").append(time))
-             + '\n';
-  }
+  in_parallel([](const std::string&, followed_points& x) {
+    x.time_ms = x.keyspace.catch_up();
+  });
+  if (was_interrupted())
+    throw backup_error{"interrupted; the cluster is still a standby"};
   // The ports get their keyspaces before any client is admitted. The users come
   // last, because they may take this command's rights away.
   if (auto code = uses_description ? settings.finish(true, false) : exits::done;
@@ -222,18 +300,16 @@ int standby::promote() {
     return code;
   if (!opts_.keyspace_given)
     announce_points(opts_, kv_, {});
+  in_parallel([](const std::string&, followed_points& x) {
+    x.keyspace.promote();
+  });
   for (const auto& [name, x] : keyspaces_)
-    x.promote();
-  print(lines);
-  for (const auto& x : all)
-    if (x.standby() != 0 && keyspaces_.count(x.name()) == 0
-        && !opts_.keyspace_given)
-      print_warning("restore",
-                    "keyspace " + x.name()
-                      + " is not in the archive, and stays a standby; run "
-                        "'covey keyspace alter "
-                      + x.name() + " --standby 0' to use or remove it");
-
+    print((opts_.json
+             ? json_text({{"keyspace", name}, {"time", time_text(x.time_ms)}})
+             : name + ": promoted as of " + time_text(x.time_ms))
+          + '\n');
+  if (!opts_.keyspace_given)
+    warn_of_gaps();
   print_warning(
     "restore",
     "this command cannot stop the old primary; keep clients away from it, and "

@@ -4,6 +4,7 @@
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/base/parsing.hpp"
 
@@ -11,9 +12,8 @@ namespace covey::client {
 
 namespace {
 
-std::string position_text(uint64_t number, uint64_t time_ms) {
-  return std::to_string(number) + ' ' + time_text(time_ms);
-}
+/// The other polls only look for the next number, which may have expired.
+constexpr uint32_t polls_per_listing = 12;
 
 } // namespace
 
@@ -22,20 +22,57 @@ standby_keyspace::standby_keyspace(const options& opts, client& kv,
                                    const wire::KeyspaceStatus& here)
   : opts_(opts), kv_(kv),
     how_(with_long_timeout(backup_requests(opts, here.name()))),
-    series_(location, here.name()), settings_(here),
-    applied_(note_of(here.standby()).read()) {
+    series_(location, here.name()), settings_(here) {
   how_.standby
     = static_cast<uint32_t>(kv.new_request_id().high % promotion_flag)
       | promotion_flag >> (opts.archive.promotes ? 0 : 1);
+}
+
+void standby_keyspace::claim(const wire::KeyspaceStatus& saved) {
+  auto old = note_of(settings_.standby());
+  auto load_position = [&] {
+    auto line = old.read();
+    std::string_view rest = line;
+    number_ = core::to_number<uint64_t>(core::take_word(rest)).value_or(0);
+    time_ms_ = core::to_number<uint64_t>(core::take_word(rest)).value_or(0);
+    return core::take_word(rest) == "whole";
+  };
+  load_position();
+  save_position();
+  auto request = request_with(token());
+  // This saves the promotion one change for each keyspace.
+  if (opts_.archive.promotes && saved.has_feed())
+    *request.mutable_feed() = saved.feed();
+  send(request);
+  // The earlier follower may have gone on until now.
+  is_partial_ = !load_position();
+  save_position();
+  old.remove();
+}
+
+void standby_keyspace::save_position() const {
   try {
-    note_of(token()).write(applied_);
+    note_of(token()).write(std::to_string(number_) + ' '
+                           + std::to_string(time_ms_)
+                           + (is_partial_ ? " partial" : " whole"));
   } catch (const backup_error&) {
-    // A full bucket must not prevent a promotion.
-    if (!opts.archive.promotes)
+    // A full bucket or a read-only key must not prevent a promotion.
+    if (!opts_.archive.promotes)
       throw;
+    note_of(token()).remove();
   }
-  checked_reply(kv_.change_keyspace(request_with(token()), how_));
-  note_of(here.standby()).remove();
+}
+
+void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
+  // The other keyspaces' threads may have filled the cluster's queue of
+  // changes.
+  for (retry_schedule retries;;)
+    if (auto reply = kv_.change_keyspace(request, how_);
+        !asks_to_back_off(static_cast<errc>(reply.code()))
+        || !retries.pause()) {
+      checked_reply(reply);
+      return;
+    }
 }
 
 restore_note standby_keyspace::note_of(uint32_t token) const {
@@ -53,19 +90,13 @@ wire::KeyspaceRequest standby_keyspace::request_with(uint32_t token) const {
 
 backup_chain
 standby_keyspace::changes_up_to(const backup_manifest& newest) const {
-  auto number
-    = core::to_number<uint64_t>(applied_.substr(0, applied_.find(' ')))
-        .value_or(0);
   // The other policies merge a restored key instead of replacing it.
-  if (!is_linearizable(settings_) || number < newest.point.origin
-      || number >= newest.point.number)
+  if (!is_linearizable(settings_) || number_ < newest.point.origin
+      || number_ >= newest.point.number)
     return {};
   try {
-    auto result = series_.chain(newest.point.number, number);
-    const auto& first = result.front().point;
-    return position_text(first.base, first.base_ms) == applied_
-             ? result
-             : backup_chain{};
+    auto result = series_.chain(newest.point.number, number_);
+    return result.front().point.base_ms == time_ms_ ? result : backup_chain{};
   } catch (const backup_error& error) {
     if (!error.is_data_loss())
       throw;
@@ -83,7 +114,7 @@ void standby_keyspace::apply(const backup_chain& chain) const {
   progress_line progress;
   for (backup_row row; !was_interrupted() && to.counts().failures() == 0
                        && rows.next_or_throw(row);) {
-    to.add(std::move(row));
+    to.add(std::exchange(row, {}));
     if (progress.is_due())
       progress.show(how_.keyspace + ": "
                     + std::to_string(to.counts().acknowledged)
@@ -95,46 +126,66 @@ void standby_keyspace::apply(const backup_chain& chain) const {
                        + " were not applied"};
 }
 
-uint64_t standby_keyspace::catch_up() {
+void standby_keyspace::advance() {
+  if (polls_++ % polls_per_listing != 0 && !is_partial_
+      && !series_.find(number_ + 1, point_form::original))
+    return;
   auto number = series_.newest();
   if (number == 0)
     throw backup_error{"keyspace " + how_.keyspace + " has no point yet"};
   auto newest = series_.read(number);
-  auto position = position_text(number, newest.time_ms);
-  if (position == applied_)
-    return newest.time_ms;
+  if (number == number_ && newest.time_ms == time_ms_ && !is_partial_)
+    return;
   auto chain = changes_up_to(newest);
-  if (chain.empty()) {
+  auto reloads = chain.empty();
+  if (reloads)
     chain = series_.chain(number);
-    // The standby keeps its data unless the replacement can be read.
-    if (!applied_.empty() || settings_.standby() != 0) {
-      chain_reader rows{series_.store(), chain, {how_.keyspace}};
-      for (backup_row row; rows.next_or_throw(row);)
-        if (was_interrupted())
-          throw backup_error{"interrupted"};
-      series_.store().remove(note_of(token()).name());
-      applied_.clear();
-    }
+  // The standby keeps its point unless the next one can be read to its end.
+  if (number_ != 0 || settings_.standby() != 0) {
+    chain_reader rows{series_.store(), chain, {how_.keyspace}};
+    for (backup_row row; rows.next_or_throw(row);)
+      if (was_interrupted())
+        throw backup_error{"interrupted"};
+  }
+  number_ = reloads ? 0 : number_;
+  is_partial_ = true;
+  save_position();
+  if (reloads) {
     auto request = request_with(token());
     request.set_empty(true);
-    checked_reply(kv_.change_keyspace(request, how_));
+    send(request);
   }
   apply(chain);
-  applied_ = position;
-  if (!opts_.archive.promotes) {
-    note_of(token()).write(applied_);
-    print(opts_.json
-            ? json_text({{"keyspace", how_.keyspace},
-                         {"point", number},
-                         {"time", time_text(newest.time_ms)}})
-                + '\n'
-            : time_text(newest.time_ms) + ' ' + how_.keyspace + ": applied\n");
+  number_ = number;
+  time_ms_ = newest.time_ms;
+  is_partial_ = false;
+  save_position();
+  if (!opts_.archive.promotes)
+    print((opts_.json ? json_text({{"keyspace", how_.keyspace},
+                                   {"point", number},
+                                   {"time", time_text(time_ms_)}})
+                      : time_text(time_ms_) + ' ' + how_.keyspace + ": applied")
+          + '\n');
+}
+
+uint64_t standby_keyspace::catch_up() {
+  try {
+    advance();
+  } catch (const backup_error& error) {
+    polls_ = 0;
+    if (!error.is_data_loss() || is_partial_ || !opts_.archive.promotes)
+      throw;
+    if (!opts_.skips_damage)
+      throw backup_error{error.what()
+                         + ("; --skip-damaged keeps the standby's point of "
+                            + time_text(time_ms_))};
+    print_warning("restore", error.what());
   }
-  return newest.time_ms;
+  return time_ms_;
 }
 
 void standby_keyspace::promote() const {
-  checked_reply(kv_.change_keyspace(request_with(0), how_));
+  send(request_with(0));
   note_of(token()).remove();
 }
 
@@ -142,7 +193,7 @@ void standby_keyspace::remove() const {
   auto request = request_with(token());
   request.set_empty(true);
   request.set_remove(true);
-  checked_reply(kv_.change_keyspace(request, how_));
+  send(request);
   note_of(token()).remove();
 }
 

@@ -14,11 +14,12 @@ inline constexpr uint32_t promotion_flag = 1U << 30;
 /// only writes that carry it. Failures throw `backup_error`.
 class standby_keyspace {
 public:
-  /// Takes the keyspace `here` over with a new token. No write of an earlier
-  /// follower is applied after that.
   standby_keyspace(const options& opts, client& kv, backup_location& location,
                    const wire::KeyspaceStatus& here);
 
+  /// Takes the keyspace over with a new token. No write of an earlier follower
+  /// is applied after that. `saved` has the primary's settings.
+  void claim(const wire::KeyspaceStatus& saved);
   uint32_t token() const {
     return how_.standby;
   }
@@ -33,6 +34,9 @@ private:
   wire::KeyspaceRequest request_with(uint32_t token) const;
   /// The changes since the applied point. Empty if the archive lacks them.
   backup_chain changes_up_to(const backup_manifest& newest) const;
+  void send(const wire::KeyspaceRequest& request) const;
+  void save_position() const;
+  void advance();
   void apply(const backup_chain& chain) const;
 
   const options& opts_;
@@ -40,8 +44,12 @@ private:
   request_options how_;
   point_series series_;
   wire::KeyspaceStatus settings_;
-  /// The number and time of the last point that was applied completely.
-  std::string applied_;
+  /// Of the last point that was applied completely; 0: none.
+  uint64_t number_ = 0;
+  uint64_t time_ms_ = 0;
+  /// Some keys may be those of later points.
+  bool is_partial_ = true;
+  uint32_t polls_ = 0;
 };
 
 } // namespace covey::client

@@ -1,6 +1,7 @@
 #include "covey/client/archive/table_jobs.hpp"
 
 #include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 
 namespace covey::client {
@@ -24,12 +25,20 @@ void table_jobs::prepare(const std::string& subject, job& x,
   auto value = tables_.get(subject);
   auto next = value;
   std::string name = "cleanup in " + keyspace_;
-  if (!value.empty() && is_backup_key(subject)) {
+  if (value.empty() && is_backup_key(subject)) {
+    point_now();
+    tables_.change_if({{ddb::archive_job_key(subject), x.claim, {}}});
+    return;
+  }
+  if (is_backup_key(subject)) {
     auto backup = ddb::decode_backup_record(value);
     name = "backup " + backup.id + " of table " + backup.table.name;
     if (backup.state == ddb::backup_record::kind::requested) {
       backup.state = ddb::backup_record::kind::copying;
       backup.data_ms = point_now();
+      // After an outage, the backup must not claim the time of its request.
+      if (backup.data_ms > backup.created_ms + point_grace_ms)
+        backup.created_ms = backup.data_ms;
       next = encode(backup);
     }
   } else if (!value.empty()) {
@@ -46,7 +55,7 @@ void table_jobs::prepare(const std::string& subject, job& x,
       next = stored_record(table);
     }
   }
-  if (next == value || tables_.swap({{subject, value, next}}))
+  if (next == value || tables_.change_if({{subject, value, next}}))
     x.name = name;
 }
 
@@ -108,14 +117,19 @@ std::string table_jobs::run_backup_job(const std::string& value,
   using kind = ddb::backup_record::kind;
   auto backup = ddb::decode_backup_record(value);
   if (backup.state == kind::deleted) {
-    auto folder = folder_of_table_backup(backup.id);
+    auto folder = folder_of_table_backup(keyspace_, backup.id);
     context_.location.store().remove(folder + "/manifest.json");
     context_.location.store().remove_all(folder);
     return {};
   }
   if (backup.state != kind::copying)
     return value;
-  write_table_backup(context_.location, keyspace_, backup, beat);
+  if (!write_table_backup(context_.location, keyspace_, backup, beat)) {
+    print_warning("backup",
+                  "backup " + backup.id
+                    + " is dropped, because its point is not in this location");
+    return {};
+  }
   backup.state = kind::available;
   return encode(backup);
 }
@@ -125,11 +139,23 @@ void table_jobs::run_restore_job(const std::string& subject,
                                  const heartbeat& beat) const {
   auto table = value.empty() ? ddb::table_record{} : table_of_stored(value);
   if (value.empty() || table.schema.is_deleted)
-    tables_.purge(ddb::table_of_key(subject), beat);
-  else if (table.restored.is_in_progress)
-    tables_.fill(table,
-                 find_saved_table(context_.location, keyspace_, table.restored),
-                 beat);
+    return tables_.purge(ddb::table_of_key(subject), beat);
+  if (!table.restored.is_in_progress)
+    return;
+  if (auto from
+      = find_saved_table(context_.location, keyspace_, table.restored)) {
+    tables_.fill(table, *from, beat);
+    return;
+  }
+  // A client that waits for the table then gets an error.
+  tables_.purge(table.schema.id, beat);
+  tables_.change_if(
+    {{subject, value, {}}, {ddb::name_key(table.name), subject, {}}});
+  print_warning(
+    "backup",
+    "table " + table.name
+      + " is dropped, because its source is not in this location; "
+        "for an earlier location, use 'covey restore LOCATION --table'");
 }
 
 void table_jobs::run(const std::string& subject, std::string claim) const {
@@ -143,7 +169,7 @@ void table_jobs::run(const std::string& subject, std::string claim) const {
       return;
     due = clock::now() + claim_renewal_period;
     auto next = holder_ + std::to_string(due.time_since_epoch().count());
-    if (!tables_.swap({{key, claim, next}, {subject, value, value}}))
+    if (!tables_.change_if({{key, claim, next}, {subject, value, value}}))
       throw backup_error{
         "the job was cancelled, or another archiver has taken it over"};
     claim = next;
@@ -151,10 +177,10 @@ void table_jobs::run(const std::string& subject, std::string claim) const {
   beat();
   if (is_backup_key(subject)) {
     auto next = value.empty() ? value : run_backup_job(value, beat);
-    tables_.swap({{key, claim, {}}, {subject, value, next}});
+    tables_.change_if({{key, claim, {}}, {subject, value, next}});
   } else {
     run_restore_job(subject, value, beat);
-    tables_.swap({{key, claim, {}}});
+    tables_.change_if({{key, claim, {}}});
   }
 }
 

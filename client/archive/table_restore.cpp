@@ -91,6 +91,7 @@ int run_table_restore(const options& opts, client& kv) {
         .try_emplace(from.keyspace,
                      std::max(newest.time_ms, start_of_backup(newest.id)))
         .first->second;
+  from.time_ms = time_ms;
   auto status = checked_reply(kv.describe(opts.request));
   auto for_keyspace = opts;
   for_keyspace.as.clear();

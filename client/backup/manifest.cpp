@@ -51,6 +51,7 @@ void for_each_point_field(Point& x, F f) {
   f("origin", x.origin);
   f("first_ms", x.first_ms);
   f("interval_s", x.interval_s);
+  f("keep_s", x.keep_s);
   f("cursor", x.cursor);
   f("cluster_id", x.cluster_id);
   f("new_keyspaces", x.new_keyspaces);

@@ -57,8 +57,9 @@ struct backup_point {
   // Only in the series of the description.
   /// As in wire::BackupRecord.
   uint64_t cluster_id = 0;
-  /// The archiver's --every.
+  /// The archiver's --every and --keep.
   uint64_t interval_s = 0;
+  uint64_t keep_s = 0;
   /// The keyspaces that were added so recently that they may have no point.
   std::vector<std::string> new_keyspaces{};
 };

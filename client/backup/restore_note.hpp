@@ -13,9 +13,6 @@ public:
   restore_note(object_store& store, std::string name)
     : store_(store), name_(std::move(name)) {}
 
-  const std::string& name() const {
-    return name_;
-  }
   /// Empty if there is no note.
   std::string read() const;
   void write(const std::string& line) const {

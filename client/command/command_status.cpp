@@ -68,17 +68,22 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
                                   s.port_problems().end()};
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  std::string standbys;
   for (const auto& x : s.keyspaces())
     if (x.standby() != 0)
-      result.push_back("keyspace " + x.name()
-                       + " is a standby, and refuses clients");
-  for (const auto& x : s.statistics())
-    if (auto due_s = static_cast<uint64_t>(x.value());
-        x.name() == "backup.point_deadline_s" && due_s != 0
-        && due_s < s.clock_us() / 1'000'000)
-      result.emplace_back(
-        "the next restore point is overdue; check the service "
-        "that runs 'covey backup --follow' or 'covey restore --follow'");
+      standbys += ' ' + x.name();
+  if (!standbys.empty())
+    result.push_back("standby keyspaces refuse clients:" + standbys);
+  const std::string advice = "; see the console, or the log of 'covey backup "
+                             "--follow' or 'covey restore --follow'";
+  for (const auto& x : s.statistics()) {
+    auto value = static_cast<uint64_t>(x.value());
+    if (x.name() == "backup.point_deadline_s" && value != 0
+        && value < s.clock_us() / 1'000'000)
+      result.push_back("the next restore point is overdue" + advice);
+    if (x.name() == "backup.failing" && value != 0)
+      result.push_back("the archiver or standby reports an error" + advice);
+  }
   if (s.balance().paused())
     result.emplace_back(
       "balancing is paused; run 'covey balance resume' to continue");

@@ -91,7 +91,10 @@ struct archive_options {
   bool only_lists = false;
   uint64_t interval_s = 10;
   uint64_t scan_interval_s = 86'400;
-  uint64_t keep_s = uint64_t{35} * 86'400;
+  /// 0: not given.
+  uint64_t keep_s = 0;
+  /// Even if its value is empty.
+  bool has_at = false;
   uint32_t memory_mb = 256;
   /// The only DynamoDB table to restore.
   std::string table;

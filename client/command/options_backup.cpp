@@ -15,6 +15,13 @@ void add_key_file(CLI::App& cmd, const char* name, const char* help,
     std::string error = "the key has fewer than 16 characters; create one with "
                         "'openssl rand -hex 32'";
     out = read_password_file(path, error).value_or("");
+    out.erase(out.find_last_not_of(" \t") + 1);
+    // Such a line is the same in many files.
+    if (out.rfind("-----", 0) == 0 || out.rfind("# ", 0) == 0)
+      throw CLI::ValidationError(
+        name, path
+                + ": the first line is a header or comment, not a key; create "
+                  "one with 'openssl rand -hex 32'");
     if (out.size() < min_bytes)
       throw CLI::ValidationError(name, path + ": " + error);
   };
@@ -72,8 +79,9 @@ void add_follow_options(CLI::App& cmd, archive_options& out) {
            "Interval between the scans of other keyspaces",
            "TIME (default 1d)");
   // A bare 35 may mean days, and would delete nearly all points.
-  add_time("--keep", out.keep_s, "How long points stay restorable",
-           "TIME (default 35d)")
+  add_time("--keep", out.keep_s,
+           "How long points stay restorable (default: as before, or 35d)",
+           "TIME")
     ->transform(CLI::Validator{[](const std::string& x) {
                                  return x.find_last_of("smhdw") + 1 == x.size()
                                           ? ""
@@ -110,9 +118,9 @@ void add_restore_modes(CLI::App& cmd, archive_options& out) {
   auto* promote
     = cmd.add_flag("--promote", out.promotes,
                    "Apply the newest point to a standby, and admit clients");
-  for (auto* mode : {follow, promote->excludes(follow)})
-    for (const auto* other :
-         {"--at", "--as", "--table", "--continue", "--skip-damaged"})
+  for (auto* mode :
+       {follow->excludes("--skip-damaged"), promote->excludes(follow)})
+    for (const auto* other : {"--at", "--as", "--table", "--continue"})
       mode->excludes(other)->option_text(" ");
   for (const auto* flag :
        {"--continue", "--skip-damaged", "--with-description"})
@@ -134,6 +142,9 @@ void add_restore(CLI::App& app, options& out) {
     .add_option("--at", out.at,
                 "A backup's ID, a time such as 2027-01-05T14:03:00Z, or an age "
                 "such as 10m")
+    ->each([&out](const std::string&) {
+      out.archive.has_at = true;
+    })
     ->option_text("WHEN (default: the newest)");
   cmd
     .add_option("--as", out.as, "Restore the keyspace or table under this name")

@@ -27,6 +27,9 @@ bool has_effect(const core::keyspace_option& option,
   const auto& key = option.key;
   if (key == "read" || key == "write" || key == "write-quorum")
     return !is_linearizable(ks) && !is_cache(ks);
+  // A file that said "off" would conflict with the feed that an archiver adds.
+  if (key == "feed")
+    return ks.has_feed();
   if (key == "split-mb" || key == "split-ops" || key == "feed-mb"
       || key == "feed-retention-s")
     return find_option(ks, option).has_value();

@@ -46,6 +46,32 @@ void restore_secrets(const core::access_policy& saved, bool overwrites,
                                  "--continue --with-description");
 }
 
+/// A former primary has the users from before its failure. Those that the
+/// archive lacks stay, because the standby's own operators are among them.
+void take_saved_rights(const cluster_description& saved,
+                       core::access_policy& out) {
+  std::string others;
+  for (auto& x : out.users)
+    if (auto known = saved.users.find(x.name); known == saved.users.end()) {
+      add_listed_name(others, x.name);
+    } else {
+      x.role = known->second.rights.role;
+      x.grants = known->second.rights.grants;
+    }
+  if (!others.empty())
+    print_warning(
+      "restore",
+      "these users do not exist on the primary, but can still log in here: "
+        + others + "; remove unwanted ones with 'covey user remove'");
+}
+
+/// An archiver saves the description after every change of the cluster.
+void warn_of_omission(const options& opts, const std::string& text) {
+  static std::string last;
+  if (std::exchange(last, text) != text)
+    print_warning(opts.command, text);
+}
+
 /// Whether a restore replaces this value of an existing keyspace. The presets
 /// choose "auto" and the ports.
 bool is_replaced(const core::keyspace_option& option,
@@ -85,8 +111,8 @@ failure save_description(const options& opts, client& kv,
         && (users.users().empty()
             || users.users(0).role()
                  != static_cast<uint32_t>(core::cluster_role::admin))) {
-      print_warning(
-        opts.command,
+      warn_of_omission(
+        opts,
         "the users are left out, because only the role admin may list them");
       out.text = description_text(status, nullptr);
       return {};
@@ -98,8 +124,8 @@ failure save_description(const options& opts, client& kv,
                      [](const auto& x) {
                        return x.passwords() != 0 || !x.access_key_ids().empty();
                      }))
-    print_warning(opts.command, "passwords and access keys are left out; add "
-                                "--secrets-key-file to save them encrypted");
+    warn_of_omission(opts, "passwords and access keys are left out; add "
+                           "--secrets-key-file to save them encrypted");
   return {};
 }
 
@@ -113,8 +139,9 @@ std::string description_restore::open(const saved_description& saved) {
   if (opts_.secrets_key.empty())
     return {};
   if (!has_sealed_secrets_)
-    return "the backup has no secrets; omit --secrets-key-file, or choose "
-           "another backup with --at";
+    return std::string{"the backup has no secrets; omit --secrets-key-file"}
+           + (opts_.archive.promotes ? ""
+                                     : ", or choose another backup with --at");
   if (auto bytes = network::unseal(
         core::base64_decode(saved.secrets).value_or(""), opts_.secrets_key))
     secrets_ = core::decode_policy(*bytes);
@@ -155,7 +182,7 @@ void description_restore::plan_keyspace(const std::string& name,
   auto& port = wanted.options["serves"].value;
   for (const auto& other : plan.epoch().keyspaces)
     if (!port.empty() && other.serves == port && !opts_.with_description
-        && wanted_.keyspaces.count(other.name) == 0)
+        && other.standby == 0 && wanted_.keyspaces.count(other.name) == 0)
       print_warning("restore",
                     "keyspace " + other.name
                       + " is not in the backup, and continues to serve "
@@ -189,7 +216,10 @@ void description_restore::plan_users(cluster_plan& plan) const {
   const auto current = plan.epoch().access;
   auto next = current;
   if (secrets_)
-    restore_secrets(*secrets_, opts_.with_description, next);
+    restore_secrets(*secrets_, opts_.with_description || opts_.archive.promotes,
+                    next);
+  if (opts_.archive.promotes)
+    take_saved_rights(wanted_, next);
   std::string skipped;
   std::string locked;
   for (const auto& [name, x] : wanted_.users) {

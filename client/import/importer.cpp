@@ -272,7 +272,7 @@ bool importer::may_retry(errc code) const {
   if (asks_to_back_off(code))
     return true;
   // A restore is idempotent, and its keyspace may have just been created.
-  return restores()
+  return restores() && !was_interrupted()
          && (code == errc::unknown_keyspace || code == errc::unavailable
              || code == errc::timed_out || code == errc::connection_lost
              || code == errc::quorum_not_met || code == errc::shutting_down);

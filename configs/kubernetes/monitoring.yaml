@@ -416,3 +416,15 @@ spec:
         for: 5m
         labels:
           severity: page
+      - alert: CoveyArchiverFailing
+        annotations:
+          action: Read the error in the console or in the service's log. Old points may
+            not expire, or a table's restore may be stuck.
+          runbook: docs/how-to/continuous-backup.md#monitor-the-archiver
+          summary: The archiver or follower of cluster {{ $labels.cluster }} keeps reporting
+            an error
+        expr: max by (cluster) (covey_archiver_failing * on (job, instance) group_left
+          (cluster) covey_node_info) > 0
+        for: 15m
+        labels:
+          severity: ticket

@@ -378,3 +378,13 @@ groups:
             Read the log of the service that runs 'covey backup --follow', or 'covey restore --follow' on a standby. If the
             archiver was stopped permanently, run 'covey backup LOCATION --unfollow'.
           runbook: docs/how-to/continuous-backup.md#monitor-the-archiver
+
+      - alert: CoveyArchiverFailing
+        expr: max by (cluster) (covey_archiver_failing * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The archiver or follower of cluster {{ $labels.cluster }} keeps reporting an error"
+          action: >-
+            Read the error in the console or in the service's log. Old points may not expire, or a table's restore may be stuck.
+          runbook: docs/how-to/continuous-backup.md#monitor-the-archiver

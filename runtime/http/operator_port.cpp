@@ -136,10 +136,7 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
   auto view = context->newest_view();
   if (!keyspace.empty() && view->find_keyspace(keyspace) == nullptr)
     return "the keyspace does not exist";
-  const auto& all = view->epoch().keyspaces;
-  if (std::any_of(all.begin(), all.end(), [&keyspace](const auto& x) {
-        return x.standby != 0 && (keyspace.empty() || x.name == keyspace);
-      }))
+  if (core::is_standby_for(view->epoch(), context->ports, keyspace))
     return "the cluster is a standby";
   // Most applications use only the first Redis database.
   for (const auto& x : core::port_problems(view->epoch(), context->ports))

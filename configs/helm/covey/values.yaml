@@ -122,6 +122,9 @@ backup:
   resources:
     requests: {cpu: 250m, memory: 256Mi}
 
+# Lets the pods of a standby cluster become ready. Set it to false after the promotion.
+standby: false
+
 # Continuous backup to S3. It uses `backup.tlsSecret`, `backup.user` and `backup.keySecret`, even
 # without `backup.enabled`. The user needs the grant *=admin, and gets it as a first user.
 archiver:

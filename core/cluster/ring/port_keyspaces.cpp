@@ -104,6 +104,24 @@ std::vector<port_problem> port_problems(const epoch& x,
   return result;
 }
 
+bool is_standby_for(const epoch& x, const port_keyspaces& configured,
+                    const std::string& name) {
+  auto is_standby = [&x](const std::string& wanted) {
+    const auto* ks = x.find_keyspace(wanted);
+    return ks != nullptr && ks->standby != 0;
+  };
+  if (!name.empty())
+    return is_standby(name);
+  auto served = served_keyspaces(x, configured);
+  served.databases.resize(1);
+  if (!served.databases.front().empty() || !served.dynamodb.empty())
+    return is_standby(served.databases.front()) || is_standby(served.dynamodb);
+  return std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                     [](const auto& ks) {
+                       return ks.standby != 0;
+                     });
+}
+
 std::string shared_keyspace_warning(const port_keyspaces& served) {
   auto warning = [](const std::string& ports, const std::string& name) {
     return "the " + ports + " ports share keyspace " + name

@@ -61,4 +61,10 @@ struct port_verdict {
 port_verdict judge_ports(const epoch& from, const epoch& to,
                          const port_keyspaces& configured);
 
+/// Whether the keyspace `name` is a standby. Without a name, this asks about
+/// the first Redis database and DynamoDB, or without those ports about any
+/// keyspace.
+bool is_standby_for(const epoch& x, const port_keyspaces& configured,
+                    const std::string& name);
+
 } // namespace covey::core

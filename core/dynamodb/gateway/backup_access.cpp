@@ -11,7 +11,7 @@ namespace {
 using backup_state = backup_record::kind;
 
 constexpr uint64_t point_poll_ms = 200;
-constexpr int max_point_polls = 15;
+constexpr int max_point_polls = 75;
 constexpr size_t backup_time_digits = 14;
 
 backup_record new_backup(const api_exchange& x, const table_record& table,
@@ -56,7 +56,48 @@ void await_point(api_exchange& x, const backup_record& backup, int polls,
   }));
 }
 
+void poll_point_job(api_exchange& x, const std::string& key, int polls,
+                    const std::function<void(bool)>& done) {
+  auto call = begin_call(call_kind::request_point, key);
+  arguments_of(call).u8(polls == 0 ? 1 : 0);
+  send_call(
+    x, std::move(call), polls == 0, [&x, key, polls, done](byte_reader reply) {
+      if (auto is_taken = reply.u8() == 0; is_taken || polls == max_point_polls)
+        return done(is_taken);
+      x.parts().data.after(point_poll_ms, x.guard([&x, key, polls, done] {
+        poll_point_job(x, key, polls + 1, done);
+      }));
+    });
+}
+
+void delete_with_system_backup(api_exchange& x, const std::string& name,
+                               const std::function<void(table_record&)>& edit,
+                               const table_handler& done) {
+  alter_table(
+    x, name, edit,
+    [&x, done, before_ms = x.parts().data.date_ms()](const table_ptr& table) {
+      if (!table)
+        return done(table);
+      auto backup = new_backup(x, *table, table->name + "$DeletedTableBackup");
+      backup.state = backup_state::system;
+      backup.data_ms = before_ms;
+      backup.table.schema.is_deleted = false;
+      store_backup(x, {}, backup, [table, done](const backup_record&) {
+        done(table);
+      });
+    });
+}
+
 } // namespace
+
+void await_new_point(api_exchange& x, const std::function<void(bool)>& done) {
+  auto& data = x.parts().data;
+  if (data.archive().deadline_ms < data.date_ms() || !data.is_upgraded())
+    return done(false);
+  poll_point_job(
+    x, archive_job_key(backup_key("-", std::to_string(data.random()))), 0,
+    done);
+}
 
 void require_archiver(const api_exchange& x) {
   const auto& data = x.parts().data;
@@ -157,21 +198,24 @@ void delete_table(api_exchange& x, const std::string& name,
                           "wait for the backup, or delete it"};
     return true;
   };
-  auto on_deleted =
-    [&x, done, before_ms = x.parts().data.date_ms()](const table_ptr& table) {
-      if (!table || table->recoverable_since_ms == 0)
-        return done(table);
-      auto backup = new_backup(x, *table, table->name + "$DeletedTableBackup");
-      backup.state = backup_state::system;
-      backup.data_ms = before_ms;
-      backup.table.schema.is_deleted = false;
-      store_backup(x, {}, backup, [table, done](const backup_record&) {
-        done(table);
-      });
-    };
+  auto on_point = [&x, name, edit, done](bool is_taken) {
+    if (!is_taken)
+      throw api_error{"ResourceInUseException",
+                      "The archiver has not saved the last writes of table "
+                        + name
+                        + "; retry, or disable point-in-time recovery first"};
+    delete_with_system_backup(x, name, edit, done);
+  };
+  auto on_found = [&x, name, edit, done, on_point](const table_ptr& table) {
+    if (!table || table->recoverable_since_ms == 0)
+      return alter_table(x, name, edit, done);
+    await_new_point(x, on_point);
+  };
+  if (x.parts().data.archive().deadline_ms == 0)
+    return alter_table(x, name, edit, done);
   visit_backups(x, keys_with_prefix(backup_key(name)), check,
-                [&x, name, edit, on_deleted] {
-                  alter_table(x, name, edit, on_deleted);
+                [&x, name, on_found] {
+                  find_table(x, name, on_found);
                 });
 }
 

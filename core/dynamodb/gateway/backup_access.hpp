@@ -14,6 +14,10 @@ using backup_handler = std::function<void(const backup_record&)>;
 /// Throws unless an archiver is running.
 void require_archiver(const api_exchange& x);
 
+/// Waits some seconds for a point that has all earlier writes, and tells `done`
+/// whether the archive has it.
+void await_new_point(api_exchange& x, const std::function<void(bool)>& done);
+
 /// Calls `visit` for the backups in a range of `backup_key`s that are not
 /// deleted or expired, until it returns false, and then calls `done`.
 void visit_backups(api_exchange& x, key_span keys,
@@ -31,8 +35,8 @@ void delete_backup(api_exchange& x, const backup_record& old,
                    const backup_handler& done);
 
 /// As `alter_table`, for an `edit` that deletes the table. Refuses while a
-/// backup still needs the items, and adds the system backup if there is to be
-/// one.
+/// backup or point-in-time recovery still needs the items, and adds the system
+/// backup if there is to be one.
 void delete_table(api_exchange& x, const std::string& name,
                   const std::function<void(table_record&)>& edit,
                   const table_handler& done);

@@ -62,6 +62,7 @@ enum class call_kind : uint8_t {
   // Only leaders run these, and release 0.4 does not know them.
   list_backups = 29,
   swap_backup = 30,
+  request_point = 31,
 };
 
 inline bool needs_schema(call_kind x) {

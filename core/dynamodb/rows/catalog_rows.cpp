@@ -189,6 +189,14 @@ void list_backups(leader_call& call) {
   call.out().raw(values);
 }
 
+void request_point(leader_call& call) {
+  constexpr uint64_t lifetime_ms = 600'000;
+  if (call.in.u8() != 0)
+    store_key(call.db, call.key, std::string{unclaimed_job},
+              call.now_ms() + lifetime_ms);
+  call.out().u8(call.db.find(call.key) ? 1 : 0);
+}
+
 void swap_backup(leader_call& call) {
   auto expected = call.in.bytes();
   std::string value{call.in.bytes()};

@@ -58,5 +58,9 @@ void list_backups(leader_call& call);
 /// (varint), and whether the backup awaits the archiver (u8). Replies with a
 /// `catalog_verdict` (u8).
 void swap_backup(leader_call& call);
+/// Takes whether to add the job at the `archive_job_key` (u8). The archiver
+/// removes a job without a subject after its next point. Replies with whether
+/// the job exists (u8).
+void request_point(leader_call& call);
 
 } // namespace covey::core::dynamodb

@@ -99,7 +99,7 @@ void poll(leader_call& call) {
 }
 
 /// In the order of `call_kind`.
-constexpr std::array<void (*)(leader_call&), 31> handlers{
+constexpr std::array<void (*)(leader_call&), 32> handlers{
   get_stored_item,
   write_stored_item,
   read_slice,
@@ -130,7 +130,8 @@ constexpr std::array<void (*)(leader_call&), 31> handlers{
   read_slice_with_schema,
   check_version,
   list_backups,
-  swap_backup};
+  swap_backup,
+  request_point};
 
 /// Whether the call does a gateway's own work, and not a client's.
 bool is_background(call_kind x) {

@@ -7,6 +7,7 @@ import urllib.request
 
 from tests.harness import skips
 from tests.harness.archive import WAIT_SECONDS, ArchiveCase
+from tests.harness.clocks import fake_clock
 from tests.harness.cluster import wait_until
 from tests.harness.loopback import isolate
 
@@ -57,6 +58,8 @@ class PointsTest(ArchiveCase):
             self.assertTrue(self.exported(cluster, f"copy{i}") == data, i)
             self.done(cluster.covey("verify", self.location, "--at", at))
         self.refused(self.restore_as(cluster, "x", "--at", "2h"), 2, "restorable times")
+        for text in "", "2999-01-01 00:00+01:00":
+            self.refused(self.restore_as(cluster, "x", "--at", text), 2, "in the future")
         for text in "2027-01-05T14:03:00", "2027-02-30T14:03:00Z", "10", "yesterday":
             self.refused(self.restore_as(cluster, "x", "--at", text), 2, "with its zone")
 
@@ -104,6 +107,20 @@ class PointsTest(ArchiveCase):
         self.assertIn("taking a full point", self.start_archiver(cluster).log())
         self.assertIn(b"3 of 3 keys", self.done(self.restore_as(cluster, "copy")))
 
+    def test_a_jump_of_the_clusters_clock_does_not_change_the_times_of_points(self):
+        cluster, clock = self.start_ports(), self.directory / "clock"
+        clock.write_text("+0")
+        cluster["n1"].terminate()
+        cluster["n1"].environment = fake_clock(clock)
+        cluster.start()
+        archiver = self.start_archiver(cluster)
+        clock.with_suffix(".new").write_text("+1d")
+        clock.with_suffix(".new").rename(clock)
+        for i in range(3):
+            _, at = self.run_step(cluster, [["SET", i, i]])
+        archiver.stop()
+        self.assertIn(b"3 of 3 keys", self.done(self.restore_as(cluster, "copy", "--at", at)))
+
     def test_a_rebuilt_cluster_does_not_overwrite_the_archive(self):
         old = self.start_ports()
         self.start_archiver(old).stop()
@@ -150,6 +167,25 @@ class PointsTest(ArchiveCase):
         self.refused(standby.covey("restore", self.location, "--follow"), 5, "is not empty")
         listed = json.loads(self.done(primary.covey("verify", self.location, "--json")))
         self.assertEqual([x["keyspace"] for x in listed["points"]], ["default", "dynamodb", "lww"])
+
+    def test_a_damaged_point_leaves_the_standby_at_its_last_whole_one(self):
+        primary, standby = self.start_ports(), self.start_ports()
+        self.load(primary, range(5000), "old")
+        archiver = self.start_archiver(primary, "--keep", "90d")
+        archiver.stop()
+        follower = self.start_service(standby, "restore")
+        self.wait_for_standby(follower, archiver, "default")
+        follower.stop()
+        data = self.exported(primary)
+        self.load(primary, range(5000), "new")
+        self.start_archiver(primary).stop()
+        max(self.location.glob("points/keyspace-default/*/*.rows")).unlink()
+        promote = "restore", self.location, "--promote"
+        self.refused(standby.covey(*promote), 3, "--skip-damaged")
+        self.done(standby.covey(*promote, "--skip-damaged"))
+        self.assertTrue(self.exported(standby) == data)
+        description = json.loads(max(self.location.glob("points/cluster/*/*")).read_text())
+        self.assertEqual(description["point"]["keep_s"], 90 * 86400)
 
     def test_a_standby_follows_new_and_removed_keyspaces_and_a_new_chain(self):
         primary, standby = self.start_ports(old={"policy": "lww"}), self.start_ports()

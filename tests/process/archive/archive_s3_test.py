@@ -106,6 +106,8 @@ class S3Test(ArchiveCase):
     def test_a_key_refuses_backups_that_are_not_encrypted(self):
         self.done(self.covey("backup"))
         self.refused(self.covey("restore", self.key_option("right")), 2, "is not encrypted")
+        header = self.covey("backup", self.key_option("-----BEGIN"))
+        self.assertEqual((header.code, "not a key" in header.err), (2, True))
 
     def test_credentials_come_from_the_environment_or_a_file_that_may_change(self):
         for name, value, words in (

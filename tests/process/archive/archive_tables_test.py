@@ -1,11 +1,12 @@
 """DynamoDB's backups and point-in-time recovery through boto3, and covey restore --table."""
 
 import datetime
+import json
 import time
 
 from botocore.exceptions import ClientError
 from tests.harness import skips
-from tests.harness.archive import WAIT_SECONDS, ArchiveCase
+from tests.harness.archive import WAIT_SECONDS, ArchiveCase, time_text
 from tests.harness.cluster import wait_until
 from tests.harness.dynamodb_sdk import create_table, definitions, index, scan, tags, typed
 from tests.harness.loopback import isolate
@@ -84,7 +85,8 @@ class TablesTest(ArchiveCase):
         self.assertEqual([x["BackupSummaries"][0]["BackupArn"] for x in pages], arns)
         self.assertEqual(len(self.sdk.list_backups(TableName="Other")["BackupSummaries"]), 1)
         self.assertEqual(self.sdk.list_backups(TimeRangeUpperBound=1000)["BackupSummaries"], [])
-        self.assertEqual(self.done(self.cluster.covey("verify", self.location)).count(b"tables/"), 2)
+        verified = self.done(self.cluster.covey("verify", self.location))
+        self.assertEqual(verified.count(b"tables/"), 2)
 
         restore = "restore_table_from_backup"
         self.fails("TableAlreadyExistsException", restore, TargetTableName="Other", **source)
@@ -104,7 +106,7 @@ class TablesTest(ArchiveCase):
         self.assertEqual(plain["ProvisionedThroughput"]["ReadCapacityUnits"], 7)
         self.assertEqual(plain["RestoreSummary"]["SourceBackupArn"], arns[0])
         self.fails("BackupNotFoundException", "describe_backup", **source)
-        wait_until(lambda: len([*self.location.glob("tables/*")]) == 1, WAIT_SECONDS, "its files go")
+        wait_until(lambda: len([*self.location.glob("tables/*")]) == 1, WAIT_SECONDS, "files go")
 
     def test_a_live_or_deleted_table_is_restored_to_a_time(self):
         def restore(name, **when):
@@ -136,6 +138,43 @@ class TablesTest(ArchiveCase):
         (kept,) = self.sdk.list_backups(BackupType="SYSTEM")["BackupSummaries"]
         self.sdk.restore_table_from_backup(TargetTableName="Notes", BackupArn=kept["BackupArn"])
         self.check_table("Notes", late)
+
+    def test_recovery_covers_the_items_from_its_start_up_to_the_deletion(self):
+        # Only the requests cause points.
+        self.start_service(self.cluster, "backup", "--every", "1h")
+        newest = "n1", "backup.newest_point_s"
+        wait_until(lambda: self.cluster.statistic(*newest), WAIT_SECONDS, "the first point")
+        first = self.write("first")
+        state = self.sdk.update_continuous_backups(TableName="Notes", **ENABLED)
+        times = state["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
+        last = self.write("last")
+        self.sdk.delete_table(TableName="Notes")
+        for name, items, when in (
+            ("First", first, {"RestoreDateTime": times["EarliestRestorableDateTime"]}),
+            ("Last", last, {"UseLatestRestorableTime": True}),
+        ):
+            self.sdk.restore_table_to_point_in_time(
+                SourceTableName="Notes", TargetTableName=name, **when
+            )
+            self.check_table(name, items)
+
+    def test_a_backup_belongs_to_its_keyspace_and_its_location(self):
+        items = self.write("saved")
+        archiver = self.start_archiver(self.cluster)
+        arn = self.backup("Notes", "first")
+        # This point has the backup's job, which therefore runs again in the copy.
+        (manifest,) = self.location.glob("tables/*/manifest.json")
+        at = time_text(json.loads(manifest.read_text())["time_ms"] / 1000)
+        self.done(self.restore_as(self.cluster, "copy", "--at", at, source="dynamodb"))
+        wait_until(lambda: any(self.location.glob("tables/copy@*")), WAIT_SECONDS, "the job runs")
+        self.sdk.restore_table_from_backup(TargetTableName="Copy", BackupArn=arn)
+        self.check_table("Copy", items)
+        archiver.stop()
+        self.location = self.directory / "new"
+        archiver = self.start_archiver(self.cluster)
+        self.sdk.restore_table_from_backup(TargetTableName="Lost", BackupArn=arn)
+        wait_until(lambda: "Lost is dropped" in archiver.log(), WAIT_SECONDS, "the restore fails")
+        self.fails("ResourceNotFoundException", "describe_table", TableName="Lost")
 
     def test_jobs_wait_for_a_stopped_archiver(self):
         items = self.write("saved")

@@ -72,14 +72,46 @@ class ToolsTest(ArchiveCase, PresetCase):
         self.assertEqual(scan(sdk, "Orders"), [{"id": "1"}])
         self.assertEqual(self.redis(cluster).run(["GET", "cart"]), b"tea")
 
+    def test_a_secure_standby_takes_the_ports_and_users_of_its_primary(self):
+        def add_user(cluster, name, password, *options):
+            command = "user", "add", name, "--password-stdin", *options
+            self.done(cluster.covey(*command, stdin=password))
+
+        primary, standby = self.start_preset(1, True), self.start_preset(1, True)
+        add_user(primary, "shop", b"current password", "--grant", "*=write")
+        add_user(standby, "shop", b"former password")
+        add_user(standby, "departed", b"former password")
+        self.done(primary.covey("user", "add", "admin", "--certificate", "--role", "admin"))
+        self.done(primary.covey("user", "enable"))
+        described = self.done(primary.covey("describe")).decode()
+        (self.directory / "key").write_text("k" * 32)
+        key = "--secrets-key-file", self.directory / "key"
+        archiver = self.start_archiver(primary, *key)
+        self.done(primary.apply(described))
+        self.done(standby.covey("keyspace", "alter", "db15", "--serves", "redis:15", "--ttl-s", 9))
+        self.wait_for_standby(self.start_service(standby, "restore"), archiver, "db15")
+        add = "keyspace add new --policy linearizable --serves redis:15"
+        self.done(primary.covey(*add.split()))
+        self.done(primary.covey("keyspace", "remove", "db15", "--yes"))
+        self.done(primary.covey("--keyspace", "new", "set", "cart", "tea"))
+        self.archived_time(primary)
+        self.archived_time(primary)
+        promoted = standby.covey("restore", self.location, "--promote", *key)
+        self.done(promoted)
+        self.assertIn("can still log in here: departed", promoted.err)
+        commands = ["AUTH", "shop", "current password"], ["SELECT", 15], ["GETDEL", "cart"]
+        self.assertEqual(self.connect_redis().run_pipeline(commands), ["+OK", "+OK", b"tea"])
+
     def test_opentofu_enables_recovery_and_then_plans_no_change(self):
         if not (TOOLS / "plugins").exists():
             self.skipTest("run make backup-tools")
         cluster = self.start_ports()
         self.start_archiver(cluster)
         node = cluster["n1"]
-        (self.directory / "main.tf").write_text(CONFIGURATION.replace("ENDPOINT", endpoint_of(node)))
-        steps = f"init -plugin-dir='{TOOLS}/plugins'", "apply -auto-approve", "plan -detailed-exitcode"
+        configuration = CONFIGURATION.replace("ENDPOINT", endpoint_of(node))
+        (self.directory / "main.tf").write_text(configuration)
+        init = f"init -plugin-dir='{TOOLS}/plugins'"
+        steps = init, "apply -auto-approve", "plan -detailed-exitcode"
         self.run_script("\n".join(f"tofu {x} -no-color" for x in steps), cluster)
         state = self.client(node).describe_continuous_backups(TableName="Orders")
         recovery = state["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]

@@ -74,6 +74,18 @@ tests:
         exp_samples: [{labels: '{alertname="CoveyBackupOverdue",cluster="a"}', value: 1}]
       - {expr: *firing, eval_time: 28h}
 
+  - name: only a lasting error of the archiver raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="c"}', values: 1x30}
+      - {series: 'covey_archiver_failing{instance="n1"}', values: 1x19 0x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples: [{labels: '{alertname="CoveyArchiverFailing",cluster="c"}', value: 1}]
+      - {expr: *firing, eval_time: 20m}
+
   - name: a restore point is overdue after a cluster's latest deadline, until it moves or is cleared
     interval: 1m
     input_series:

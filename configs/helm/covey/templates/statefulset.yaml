@@ -71,7 +71,7 @@ spec:
           # Also fails on a pod that is cut off from the majority. Nodes find each other
           # through the headless Service, which ignores readiness.
           readinessProbe:
-            httpGet: {path: /health/serving, port: http, scheme: {{ $scheme }}}
+            httpGet: {path: /health/{{ ternary "ready" "serving" .Values.standby }}, port: http, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 5
           # A pod is ready before it has received the writes that it missed. A serving node

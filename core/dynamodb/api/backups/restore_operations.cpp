@@ -80,19 +80,26 @@ void handle_update_recovery(api_exchange& x, json_value request) {
                     path + ".recoveryPeriodInDays", 1, max_recovery_days);
   check.finish();
   x.require(name, table_right::admin);
-  auto edit
-    = [&x, days, enables = flag && flag->as_bool()](table_record& table) {
-        table.recovery_days
-          = static_cast<uint64_t>(days.value_or(max_recovery_days));
-        if (!enables) {
-          table.recoverable_since_ms = 0;
-          return;
-        }
-        require_archiver(x);
-        if (table.recoverable_since_ms == 0)
-          table.recoverable_since_ms = x.parts().data.date_ms();
-      };
-  alter_table(x, name, edit, recovery_describer(x, name));
+  auto enables = flag && flag->as_bool();
+  auto edit = [&x, days, enables](table_record& table) {
+    table.recovery_days
+      = static_cast<uint64_t>(days.value_or(max_recovery_days));
+    if (!enables) {
+      table.recoverable_since_ms = 0;
+      return;
+    }
+    require_archiver(x);
+    if (table.recoverable_since_ms == 0)
+      table.recoverable_since_ms = x.parts().data.date_ms();
+  };
+  auto apply = [&x, name, edit](bool) {
+    alter_table(x, name, edit, recovery_describer(x, name));
+  };
+  // The earliest restorable time should have the table's present items. A slow
+  // point is no error, because Terraform would then replace the table.
+  if (enables)
+    return await_new_point(x, apply);
+  apply(false);
 }
 
 /// What both restores may say about the new table.
@@ -187,13 +194,14 @@ void handle_restore_backup(api_exchange& x, json_value request) {
     });
 }
 
-void check_restore_time(const restorable_times& times, uint64_t time_ms) {
+uint64_t checked_time(const restorable_times& times, uint64_t time_ms) {
   // Some SDKs send whole seconds.
   if (time_ms / 1000 < times.earliest_ms / 1000 || time_ms > times.latest_ms)
     throw api_error{"InvalidRestoreTimeException",
                     "RestoreDateTime must be between "
                       + utc_text_with_ms(times.earliest_ms) + "Z and "
                       + utc_text_with_ms(times.latest_ms) + 'Z'};
+  return std::max(time_ms, times.earliest_ms);
 }
 
 /// Of several deleted tables with this name, restores the one that existed at
@@ -217,8 +225,7 @@ void restore_deleted_table(api_exchange& x, const restore_target& target,
         return otherwise();
       restorable_times times{found->table, x.parts().data};
       times.latest_ms = found->data_ms;
-      auto at_ms = time_ms.value_or(times.latest_ms);
-      check_restore_time(times, at_ms);
+      auto at_ms = checked_time(times, time_ms.value_or(times.latest_ms));
       begin_restore(x, target,
                     restored_table(found->table, target.name, at_ms));
     });
@@ -248,10 +255,9 @@ void handle_restore_to_time(api_exchange& x, json_value request) {
         throw api_error{"PointInTimeRecoveryUnavailableException",
                         "Point in time recovery is not enabled for table '"
                           + name + '\''};
-      if (time_ms)
-        check_restore_time({source, x.parts().data}, *time_ms);
-      begin_restore(x, target,
-                    restored_table(source, target.name, time_ms.value_or(0)));
+      auto at_ms
+        = time_ms ? checked_time({source, x.parts().data}, *time_ms) : 0;
+      begin_restore(x, target, restored_table(source, target.name, at_ms));
     };
     if (found
         && time_ms.value_or(UINT64_MAX) / 1000 >= found->created_ms / 1000)
