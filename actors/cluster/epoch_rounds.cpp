@@ -11,6 +11,10 @@ void epoch_rounds::start(const core::acceptor_state& stored_vote) {
   promised_value_.clear();
   next_relay_ms_ = 0;
   publish_vote();
+  if (auto early = std::exchange(early_prepare_, {});
+      early && early->second.instance == store_.next_id()
+      && early->first < store_.newest()->members.size())
+    vote(early->first, early->second);
 }
 
 void epoch_rounds::publish_vote() const {
@@ -48,6 +52,8 @@ void epoch_rounds::receive(core::member_index from,
   if (in.instance != store_.next_id()) {
     if (from == cx_.node->self)
       return;
+    if (in.verb == core::paxos_verb::prepare && store_.next_id() < in.instance)
+      early_prepare_ = {from, in};
     if (in.instance == store_.newest()->id)
       return peers_.send_delta(from);
     return in.instance < store_.next_id() ? peers_.send_epoch(from)

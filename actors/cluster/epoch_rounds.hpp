@@ -52,6 +52,10 @@ private:
   std::optional<core::proposer> proposer_;
   /// The last value in a promise that was found valid.
   std::string promised_value_;
+  /// It arrived while this node was still saving the previous epoch. Without an
+  /// answer, the second of two quick changes would wait for a timeout.
+  std::optional<std::pair<core::member_index, core::paxos_message>>
+    early_prepare_;
   uint64_t next_relay_ms_ = 0;
   uint64_t trusted_since_ms_ = 0;
   /// 0 while no value is accepted here.

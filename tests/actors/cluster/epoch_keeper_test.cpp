@@ -104,6 +104,14 @@ CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
   CAF_CHECK(word(0).value().id == last.id);
 }
 
+CAF_TEST(a prepare that overtakes the previous epoch is answered after it) {
+  connect(0);
+  give(0, {paxos_verb::prepare, {1, 3}, ballot_of(0, 3), {}, {}});
+  CAF_CHECK(!heard(0, paxos_verb::promised));
+  give(0, word_of(after(*first, add("photos"))));
+  CAF_CHECK(heard(0, paxos_verb::promised).has_value());
+}
+
 CAF_TEST(nothing is decided by a minority and the client is told so) {
   connect(0);
   propose(add("photos"));
