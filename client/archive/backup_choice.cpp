@@ -29,6 +29,9 @@ chosen_backup points_at(backup_location& location, uint64_t time_ms,
                         std::string& why_none) {
   point_series descriptions{location, {}};
   auto number = descriptions.at(time_ms);
+  // A keyspace's oldest point can outlast the description of its time.
+  if (number == 0 && descriptions.oldest() > 1)
+    number = descriptions.oldest();
   if (number == 0) {
     if (!point_series::keyspaces_in(location).empty()
         && descriptions.newest() == 0)

@@ -68,6 +68,8 @@ int restore_target::make(const backup_keyspace& ks) {
   const auto& s = ks.settings;
   auto request = request_to_create(s, false);
   request.set_name(restored_name(opts_, ks));
+  if (s.standby() != 0)
+    request.set_standby(s.standby());
   if (!opts_.replication.empty())
     request.set_replication(opts_.replication);
   auto reply = add(request);

@@ -134,7 +134,7 @@ void standby::drop_removed_keyspaces() {
 
 int standby::claim_keyspaces() {
   restore_target target{opts_, kv_, false};
-  std::vector<const backup_keyspace*> wanted;
+  std::vector<backup_keyspace> wanted;
   for (const auto& ks : description_.keyspaces) {
     const auto& name = ks.settings.name();
     const auto* here = find_keyspace(status_, name);
@@ -148,20 +148,26 @@ int standby::claim_keyspaces() {
     if (auto code = here != nullptr ? target.check(ks, *here) : exits::done;
         code != exits::done)
       return code;
-    wanted.push_back(&ks);
+    wanted.push_back(ks);
   }
-  for (const auto* ks : wanted) {
-    if (auto code = target.make_ready(*ks, status_); code != exits::done)
+  for (auto& ks : wanted) {
+    const auto* here = find_keyspace(status_, ks.settings.name());
+    auto token = new_standby_token(opts_, kv_);
+    auto created = ks.settings;
+    // A new keyspace is claimed by its creation. A separate claim could be
+    // delayed until after a promotion.
+    ks.settings.set_standby(token);
+    ks.settings.clear_leaders();
+    if (auto code = target.make_ready(ks, status_); code != exits::done)
       return code;
-    const auto* here = find_keyspace(status_, ks->settings.name());
     if (here != nullptr && here->standby() == 0
-        && !has_same_layout(*here, ks->settings))
-      target.warn_of_settings(*ks, *here, false);
-    auto created = ks->settings;
-    created.clear_standby();
-    keyspaces_.emplace(created.name(),
-                       followed_points{{opts_, kv_, location_,
-                                        here != nullptr ? *here : created}});
+        && !has_same_layout(*here, created))
+      target.warn_of_settings(ks, *here, false);
+    keyspaces_.emplace(
+      created.name(),
+      followed_points{
+        {opts_, kv_, location_, here != nullptr ? *here : created, token},
+        here == nullptr});
   }
   if (!wanted.empty())
     in_parallel([this](const std::string& name, followed_points& x) {

@@ -19,13 +19,12 @@ constexpr uint32_t polls_per_listing = 12;
 
 standby_keyspace::standby_keyspace(const options& opts, client& kv,
                                    backup_location& location,
-                                   const wire::KeyspaceStatus& here)
+                                   const wire::KeyspaceStatus& here,
+                                   uint32_t token)
   : opts_(opts), kv_(kv),
     how_(with_long_timeout(backup_requests(opts, here.name()))),
     series_(location, here.name()), settings_(here) {
-  how_.standby
-    = static_cast<uint32_t>(kv.new_request_id().high % promotion_flag)
-      | promotion_flag >> (opts.archive.promotes ? 0 : 1);
+  how_.standby = token;
 }
 
 void standby_keyspace::claim(const wire::KeyspaceStatus& saved) {
@@ -64,15 +63,17 @@ void standby_keyspace::save_position() const {
 }
 
 void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
-  // The other keyspaces' threads may have filled the cluster's queue of
-  // changes.
-  for (retry_schedule retries;;)
-    if (auto reply = kv_.change_keyspace(request, how_);
-        !asks_to_back_off(static_cast<errc>(reply.code()))
-        || !retries.pause()) {
-      checked_reply(reply);
-      return;
-    }
+  // An earlier follower may have begun to empty the keyspace, which refuses
+  // changes for a moment.
+  retry_schedule retries{std::chrono::seconds{10}};
+  auto reply = kv_.change_keyspace(request, how_);
+  auto may_retry = [&request](errc code) {
+    return asks_to_back_off(code)
+           || (code == errc::change_refused && !request.empty());
+  };
+  while (may_retry(static_cast<errc>(reply.code())) && retries.pause())
+    reply = kv_.change_keyspace(request, how_);
+  checked_reply(reply);
 }
 
 restore_note standby_keyspace::note_of(uint32_t token) const {

@@ -86,7 +86,7 @@ int run(const options& opts) {
   config.name = opts.client_name;
   config.data_centre = opts.data_centre;
   config.failover = opts.failover;
-  // A promotion fills the queue of changes, which must not fail its last steps.
+  // Slow answers during a promotion must not make its last steps fail.
   config.hold_back = !opts.archive.promotes;
   // One request does not pay for connections to more nodes. Who waits for a
   // node to go may have begun with that one.

@@ -6,8 +6,8 @@ import re
 import subprocess
 
 from tests.harness import skips
-from tests.harness.archive import ArchiveCase
-from tests.harness.cluster import BIN, ROOT
+from tests.harness.archive import WAIT_SECONDS, ArchiveCase
+from tests.harness.cluster import BIN, ROOT, wait_until
 from tests.harness.dynamodb import endpoint_of
 from tests.harness.dynamodb_sdk import create_table, definitions, scan, typed
 from tests.harness.loopback import isolate
@@ -89,12 +89,13 @@ class ToolsTest(ArchiveCase, PresetCase):
         archiver = self.start_archiver(primary, *key)
         self.done(primary.apply(described))
         self.done(standby.covey("keyspace", "alter", "db15", "--serves", "redis:15", "--ttl-s", 9))
-        self.wait_for_standby(self.start_service(standby, "restore"), archiver, "db15")
+        follower = self.start_service(standby, "restore")
+        self.wait_for_standby(follower, archiver, "db15")
         add = "keyspace add new --policy linearizable --serves redis:15"
         self.done(primary.covey(*add.split()))
         self.done(primary.covey("keyspace", "remove", "db15", "--yes"))
         self.done(primary.covey("--keyspace", "new", "set", "cart", "tea"))
-        self.archived_time(primary)
+        wait_until(lambda: follower.points("new"), WAIT_SECONDS, "the standby has the keyspace")
         self.archived_time(primary)
         promoted = standby.covey("restore", self.location, "--promote", *key)
         self.done(promoted)
