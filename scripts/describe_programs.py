@@ -92,7 +92,13 @@ class Command:
 def ask(program: Path, *words: str) -> Command:
     """The help of a program or a command, and of the commands below it."""
     done = subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True)
-    about, usage, rest = USAGE.split(done.stdout, maxsplit=1)
+    # CLI11 lists these options in the order of their addresses, which varies.
+    text = re.sub(
+        r"(Excludes:|Needs:)((?: --[\w-]+)+)",
+        lambda x: " ".join([x[1], *sorted(x[2].split())]),
+        done.stdout,
+    )
+    about, usage, rest = USAGE.split(text, maxsplit=1)
     details, _, notes = rest.strip("\n").partition("\n\n\n")
     details, _, commands = details.partition("Subcommands:\n")
     names = re.findall(r"^  (\S+)", commands, re.MULTILINE)

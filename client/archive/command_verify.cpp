@@ -33,9 +33,9 @@ std::string damage_in(const std::function<void()>& check) {
   throw backup_error{text, backup_error::kind::damaged};
 }
 
-class verification {
+class backup_check {
 public:
-  explicit verification(const options& opts) : opts_(opts), location_(opts) {}
+  explicit backup_check(const options& opts) : opts_(opts), location_(opts) {}
 
   int run();
 
@@ -63,7 +63,7 @@ private:
     {"KEYSPACE", "POINTS", "OLDEST", "NEWEST", "KEYS", "STATE"}, {1, 4}};
 };
 
-void verification::check_files(const backup_manifest& backup,
+void backup_check::check_files(const backup_manifest& backup,
                                const std::string& keyspace) {
   if (!reads_files_)
     return;
@@ -75,7 +75,7 @@ void verification::check_files(const backup_manifest& backup,
       report_damage("a record of keyspace " + keyspace + " is damaged");
 }
 
-void verification::check_keys(const backup_chain& chain) {
+void backup_check::check_keys(const backup_chain& chain) {
   for (const auto& ks : chain.back().keyspaces) {
     const auto& name = ks.settings.name();
     chain_reader rows{location_.store(), chain, {name}};
@@ -96,7 +96,7 @@ void verification::check_keys(const backup_chain& chain) {
   }
 }
 
-void verification::add_backup(const std::string& id, const backup_chain& chain,
+void backup_check::add_backup(const std::string& id, const backup_chain& chain,
                               std::string problem, bool counts_keys) {
   auto newest = problem.empty() ? chain.back() : backup_manifest{};
   uint64_t keys = 0;
@@ -132,14 +132,14 @@ void verification::add_backup(const std::string& id, const backup_chain& chain,
                                       : "not read"});
 }
 
-void verification::check_point(const point_series& series, uint64_t number) {
+void backup_check::check_point(const point_series& series, uint64_t number) {
   check_files(series.read(number), series.keyspace());
   if (number % points_per_merge == 0)
     if (auto merged = series.find(number, point_form::merged))
       check_files(*merged, series.keyspace());
 }
 
-void verification::add_series(const point_series& series) {
+void backup_check::add_series(const point_series& series) {
   auto first = series.oldest();
   auto last = series.newest();
   backup_manifest oldest;
@@ -183,7 +183,7 @@ void verification::add_series(const point_series& series) {
                       : "not read"});
 }
 
-void verification::add_all() {
+void backup_check::add_all() {
   auto ids = location_.backups();
   if (parse_time(opts_.at, wall_clock_ms())) {
     auto chosen = choose_backup(location_, opts_);
@@ -219,7 +219,7 @@ void verification::add_all() {
     add_series({location_, name});
 }
 
-int verification::run() {
+int backup_check::run() {
   auto why_none = damage_in([this] {
     location_.backups();
   });
@@ -256,7 +256,7 @@ int verification::run() {
 
 int run_verify(const options& opts) {
   try {
-    return verification{opts}.run();
+    return backup_check{opts}.run();
   } catch (const backup_error& error) {
     return report_failure(opts, error);
   }
