@@ -15,6 +15,7 @@ from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.links import Links
 from tests.harness.programs import ROOT
 from tests.harness.redis_case import with_redis
+from tests.harness.resp import Connection
 
 Action = Callable[[], object]
 
@@ -91,7 +92,14 @@ class FailoverCluster(Cluster):
         process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", *command], env=os.environ | settings
         )
+
+        def forwards() -> bool:
+            with contextlib.suppress(OSError), Connection(port) as connection:
+                return bool(connection.run(["PING"]))
+            return False
+
         try:
+            wait_until(forwards, WAIT_SECONDS, "HAProxy forwards a request")
             yield port
         finally:
             process.kill()
