@@ -153,7 +153,9 @@ using cache_host_actor = caf::typed_actor<
   caf::reacts_to<replica_answers>,
   // Comes again with another handle when a lane opens within the session.
   caf::reacts_to<peer_up_atom, uint16_t, replica_actor>,
-  caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<tick_atom>>;
+  caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<tick_atom>,
+  // Responds once other members have taken over the node's slots, or cannot.
+  caf::replies_to<drain_atom>::with<bool>>;
 
 /// A link as the gossiper sees it: what it takes goes out at once, without
 /// credit and before everything else that waits.

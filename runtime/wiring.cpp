@@ -188,7 +188,8 @@ public:
 
   cache_host_actor start_cache_host(uint32_t worker) {
     return servers_.caches[worker] = workers_->spawn(
-             worker, cache_host, seeded(cache_host_config{options_.cache}));
+             worker, cache_host,
+             seeded(cache_host_config{options_.cache, keeper_}));
   }
 
   admin_actor start_admin() {
@@ -485,7 +486,7 @@ supervisor_config wire_node(caf::actor_system& sys,
   add_group("partition-host", &node_actors::start_partition_host,
             role::partitions);
   if (options.cache)
-    add_group("cache-host", &node_actors::start_cache_host, role::plain);
+    add_group("cache-host", &node_actors::start_cache_host, role::cache);
   add("admin", &node_actors::start_admin);
   add_group("gateway", &node_actors::start_gateway, role::gateway);
   add("hint-store", &node_actors::start_hint_store);

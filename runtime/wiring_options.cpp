@@ -186,8 +186,12 @@ wiring_options wiring_of(const node_config& config) {
       = 1
         + out.shard.count_pace / std::max<uint64_t>(config.runtime.workers, 1);
   out.cache = std::make_shared<node_cache>(
-    uint64_t{entropy()} << 32 | entropy(), config.limits.value_bytes,
-    core::cache_keyspace_room_mb(config.memory_request, config.memory));
+    uint64_t{entropy()} << 32 | entropy(),
+    cache_settings{
+      config.limits.value_bytes,
+      core::cache_keyspace_room_mb(config.memory_request, config.memory),
+      static_cast<uint64_t>(config.memcached.cache_timeout.count()) * 1000,
+      config.cluster.cache_failover});
   return out;
 }
 

@@ -34,12 +34,12 @@ if [ "${1:-}" = peers ]; then
 fi
 if [ "${1:-}" = apps ]; then
   packages+=(python3-redis python3-celery python3-rq python3-django-redis python3-django-cacheops
-             python3-channels-redis ruby-redis ruby-actioncable ruby-activesupport iproute2)
+             python3-channels-redis ruby-redis ruby-actioncable iproute2)
 fi
 if [[ ${1:-} == @(ci|apps|peers) ]]; then
   packages+=(ruby-sidekiq haproxy php-cli php-redis)
   packages+=(memcached libmemcached-tools libsasl2-modules python3-pymemcache python3-pylibmc
-             python3-django ruby-dalli php-memcached)
+             python3-django ruby-activesupport ruby-dalli php-memcached)
   # Others than Debian's may be there: they hold both.
   command -v npm >/dev/null || packages+=(nodejs npm)
 fi

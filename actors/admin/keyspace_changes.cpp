@@ -123,6 +123,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
     if (existing != nullptr && existing->is_linearizable()
         && (altered->read_only || altered->standby || altered->default_ttl_s
+            || altered->eviction || (altered->max_mb && existing->evicts())
             || !altered->feed.empty() || altered->splits.what
             || altered->splits.transactions.has_value())) {
       effect = keyspace_effect::changes_admission;

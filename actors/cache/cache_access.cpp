@@ -12,6 +12,15 @@ constexpr size_t swept_buckets_per_tick = 8192;
 /// A lease that has ended is probably renewed within this time, if at all.
 constexpr uint64_t lease_renewal_us = 1'000'000;
 
+/// A worker has read what arrived during a pause within this time.
+constexpr uint64_t resumption_us = 250'000;
+
+bool is_from_earlier_era(const cache_keyspace& ks, std::string_view key,
+                         uint32_t era) {
+  return era
+         < ks.slots.at(core::slot_of(key, ks.settings->hash_tags)).first_era;
+}
+
 } // namespace
 
 cache_access::cache_access(node_context_ptr node,
@@ -20,13 +29,16 @@ cache_access::cache_access(node_context_ptr node,
     view_(cache_->newest_view(*node_)) {}
 
 void cache_access::refresh() {
-  now_us_ = node_->wall_us();
+  auto last_us = std::exchange(now_us_, node_->wall_us());
   // Read before the view, which must not be older than the lease's epoch.
   lease_end_us_ = cache_->lease_end_us;
   if (node_->cluster.newest_view != view_->cluster.get())
     view_ = cache_->newest_view(*node_);
   if (view_->keyspaces.empty())
     return;
+  if (last_us != 0 && now_us_ > last_us + settings().timeout_us * 4 / 3
+      && view_->cluster->members() > 1)
+    resuming_until_us_ = now_us_ + resumption_us;
   const auto& clocks = node_->cluster.clocks;
   auto ahead_us = node_->machine_ahead_us();
   now_ms_ = (now_us_ + static_cast<uint64_t>(clocks.earliest(ahead_us))) / 1000;
@@ -52,6 +64,86 @@ void cache_access::flush(const cache_keyspace& ks, uint64_t at_ms) const {
     stripe.lock()->flush(at_ms, now_ms_);
 }
 
+bool cache_access::has_taken_over(const cache_keyspace& ks) const {
+  for (uint16_t i = 0; now_us_ < ks.slots.ready_us() && i < core::slot_count;
+       ++i)
+    if (state_of(ks, i) == slot_state::taking_over)
+      return false;
+  return true;
+}
+
+void cache_access::drop_source(core::member_index m) const {
+  for (const auto& ks : view_->keyspaces)
+    for (auto& stripe : *ks.stripes)
+      stripe.lock()->drop_source(core::source_of(m));
+}
+
+core::cache_key_page cache_access::scan(const cache_keyspace& ks,
+                                        const core::cache_request& x) const {
+  constexpr size_t max_page_bytes = 64 << 10;
+  core::cache_key_page page{core::cache_cursor::unpack(x.expected.value_or(0))};
+  auto& [owner, bucket] = page.next;
+  // The slot of the request has moved, so the sender must choose another one.
+  if (owner != node_->self) {
+    bucket = std::max<uint64_t>(bucket, 1);
+    return page;
+  }
+  size_t bytes = 0;
+  auto add = [&](const core::item_log::entry& item) {
+    if (auto key = item.key(); key.substr(0, x.payload.size()) == x.payload
+                               && !is_from_earlier_era(ks, key, item.era)) {
+      page.keys.push_back({core::kind_of(item.value()), std::string{key}});
+      bytes += key.size();
+    }
+    return page.keys.size() < x.max_reply_bytes && bytes < max_page_bytes;
+  };
+  auto per_stripe = ks.stripes->front().lock()->bucket_count();
+  auto first = std::max<uint64_t>(bucket, 1) - 1;
+  auto stripe = first / per_stripe;
+  if (stripe < ks.stripes->size())
+    bucket
+      = 1 + stripe * per_stripe
+        + (*ks.stripes)[stripe].lock()->scan(first % per_stripe, now_ms_, add);
+  if (bucket > per_stripe * ks.stripes->size())
+    page.next = {owner + 1};
+  return page;
+}
+
+core::cache_result cache_access::execute(const cache_keyspace& ks,
+                                         const replica_op& op,
+                                         const core::cache_request& x,
+                                         uint64_t random) {
+  using kind = core::cache_request::kind;
+  using delay = core::item_origin::delay;
+  core::cache_result result;
+  auto run = [&](const core::cache_request& body, core::item_origin origin) {
+    visit(ks, op.slot, op.key, origin, [&](core::item_access& key) {
+      result = core::execute(body, key, *node_->procedures, random);
+    });
+  };
+  if (x.what == kind::flush || (x.what == kind::invalidate && op.key.empty())) {
+    flush(ks, x.expires_at_ms);
+    result.bytes = encode(core::reply::ok());
+  } else if (x.what == kind::invalidate) {
+    if (auto write = core::decode_cache_request(x.payload))
+      run(*write, {0, delay::failed});
+    result = {};
+  } else if (x.what == kind::scan) {
+    result.bytes = encode(scan(ks, x));
+  } else if (x.what == kind::count) {
+    uint64_t items = 0;
+    for (auto& stripe : *ks.stripes)
+      items += stripe.lock()->totals().items;
+    result.bytes = encode(core::reply::integer(static_cast<int64_t>(items)));
+  } else {
+    auto source = x.what == kind::item_call ? x.expected.value_or(0) : 0;
+    run(x, {static_cast<core::item_source>(source <= core::max_members ? source
+                                                                       : 0),
+            x.may_be_late ? delay::possible : delay::none});
+  }
+  return result;
+}
+
 void cache_access::sweep() {
   auto& worker = node_->worker;
   core::item_totals totals;
@@ -59,8 +151,7 @@ void cache_access::sweep() {
   for (const auto& ks : view_->keyspaces) {
     limit_bytes += uint64_t{ks.settings->cache_mb} << 20;
     auto is_dropped = [&ks](std::string_view key, uint32_t era) {
-      auto slot = core::slot_of(key, ks.settings->hash_tags);
-      return era < ks.slots.at(slot).first_era;
+      return is_from_earlier_era(ks, key, era);
     };
     auto count = ks.stripes->size();
     auto own = (count + worker.count() - 1) / worker.count();

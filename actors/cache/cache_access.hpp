@@ -4,7 +4,10 @@
 
 #include "covey/actors/cache/node_cache.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cache/cache_request.hpp"
 #include "covey/core/cache/cached_item.hpp"
+#include "covey/core/cache/key_page.hpp"
+#include "covey/messages/replica_operations.hpp"
 
 #include <memory>
 #include <string_view>
@@ -38,34 +41,54 @@ public:
     return now_us_;
   }
   slot_state state_of(const cache_keyspace& ks, uint16_t slot) const;
+  /// Whether no former owner can still serve one of this node's slots.
+  bool has_taken_over(const cache_keyspace& ks) const;
+  /// The worker was paused until a moment ago, for so long that clients may
+  /// have moved to other nodes. Their earlier commands can still be in the
+  /// sockets.
+  bool has_just_resumed() const {
+    return now_us_ < resuming_until_us_;
+  }
+  const cache_settings& settings() const {
+    return cache_->settings();
+  }
 
   /// Calls `use(core::item_access&)` under the lock of the key's stripe. The
-  /// key's slot must be ready.
+  /// key's slot must be ready, unless the request has failed.
   template <class Use>
   void visit(const cache_keyspace& ks, uint16_t slot, std::string_view key,
-             Use&& use) {
+             core::item_origin origin, Use&& use) {
+    origin.is_failing = cache_->failing_sources.data();
     auto hash = core::hash64(key);
     auto log
       = (*ks.stripes)[(hash & UINT32_MAX) * ks.stripes->size() >> 32].lock();
     core::cached_item item{*log,
                            {key, hash},
                            {ks.slots.at(slot).first_era, ks.slots.era()},
-                           context_for(*ks.settings)};
+                           context_for(*ks.settings),
+                           origin};
     std::forward<Use>(use)(item);
     auto& counters = node_->worker.counters;
     if (auto was_hit = item.was_hit())
       ++(*was_hit ? counters.cache_hits : counters.cache_misses);
   }
-  /// Drops this node's items at `at_ms`, or now if that is 0.
-  void flush(const cache_keyspace& ks, uint64_t at_ms) const;
+  /// Runs any request but a confirmation.
+  core::cache_result execute(const cache_keyspace& ks, const replica_op& op,
+                             const core::cache_request& x, uint64_t random);
+  /// Drops the items that were stored through the Memcached port of `m`.
+  void drop_source(core::member_index m) const;
   /// Frees some expired items in this worker's share of the stripes, and
   /// publishes their statistics. Call it on every tick.
   void sweep();
 
 private:
+  /// Drops this node's items at `at_ms`, or now if that is 0.
+  void flush(const cache_keyspace& ks, uint64_t at_ms) const;
+  core::cache_key_page scan(const cache_keyspace& ks,
+                            const core::cache_request& x) const;
   core::item_context context_for(const core::keyspace& ks) const {
     return {now_ms_, latest_ms_, ks.default_ttl_s * 1000,
-            cache_->max_value_bytes(), ks.read_only};
+            settings().max_value_bytes, ks.read_only};
   }
 
   node_context_ptr node_;
@@ -73,6 +96,7 @@ private:
   std::shared_ptr<const cache_view> view_;
   uint64_t now_us_ = 0;
   uint64_t lease_end_us_ = 0;
+  uint64_t resuming_until_us_ = 0;
   // As in core::item_context.
   uint64_t now_ms_ = 0;
   uint64_t latest_ms_ = 0;

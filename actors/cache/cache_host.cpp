@@ -10,6 +10,8 @@ using owner_request = core::cache_request::kind;
 constexpr size_t max_held_cache_requests = 100'000;
 /// A link responds by the deadline; this covers the restart of a link.
 constexpr uint64_t lost_response_us = 1'000'000;
+constexpr uint64_t invalidation_timeout_us = 30'000'000;
+constexpr size_t invalidations_per_batch = 1024;
 
 } // namespace
 
@@ -34,7 +36,21 @@ void cache_host_state::dispatch(request&& x) {
     return refuse(x, errc::bad_message);
   if (body->what == owner_request::confirm)
     return respond(x, confirmation(*node_, x.op.epoch));
-  if (x.op.deadline_us < cache_->now_us())
+  const auto* ks = cache_->view().find(x.op.keyspace);
+  // Removing an item is safe at any time, and needs no lease.
+  if (body->what == owner_request::invalidate && ks != nullptr)
+    return respond(x, execute(x, *body, *ks));
+  if (x.client && body->what == owner_request::item_call) {
+    if (body->is_read) {
+      x.miss_at_us = std::min(x.miss_at_us,
+                              cache_->now_us() + cache_->settings().timeout_us);
+    } else if (!body->may_be_late && cache_->has_just_resumed()) {
+      body->may_be_late = true;
+      x.op.as<replica_cache>().request = encode(*body);
+      return dispatch(std::move(x));
+    }
+  }
+  if (std::min(x.op.deadline_us, x.miss_at_us) < cache_->now_us())
     return refuse(x, errc::unavailable,
                   "the owner of the key's slot was not ready in time; retry, "
                   "or see 'covey status'");
@@ -42,7 +58,6 @@ void cache_host_state::dispatch(request&& x) {
     ++node_->cluster.epochs_missed;
     return hold(std::move(x));
   }
-  const auto* ks = cache_->view().find(x.op.keyspace);
   if (ks == nullptr)
     return refuse(x, errc::unknown_keyspace);
   if (body->what == owner_request::flush
@@ -54,6 +69,12 @@ void cache_host_state::dispatch(request&& x) {
     dispatch_owned(std::move(x), *body, *ks);
   else if (x.peer)
     refuse(x, errc::not_owner);
+  else if (const auto& peer = node_->cluster.peers[owner];
+           body->what > owner_request::confirm && peer.epoch_format != 0
+           && !peer.supports(core::feature::release_0_5))
+    refuse(x, errc::bad_message,
+           "the keys of a cache cannot be listed or counted until all members "
+           "are upgraded");
   else
     forward(std::move(x), owner);
 }
@@ -69,13 +90,15 @@ void cache_host_state::dispatch_owned(request&& x,
       x, errc::unavailable,
       node_->me().name
         + " owns the key's slot, but reaches fewer than half of the "
-          "members; start or reconnect them");
-  if ((slot == state::taking_over || slot == state::unconfirmed)
-      && body.is_read)
+          "members; start or reconnect them, or run 'covey remove --force' if "
+          "they are lost");
+  if ((slot == state::taking_over || slot == state::unconfirmed) && body.is_read
+      && body.is_on_key())
     return refuse(x, errc::unavailable,
                   "the owner of the key's slot is not ready; retry");
   // A flush must also outlast the former owners of other slots.
   if (slot != state::ready
+      || (body.what == owner_request::scan && !cache_->has_taken_over(ks))
       || (body.what == owner_request::flush
           && cache_->now_us() < ks.slots.ready_us()))
     return hold(std::move(x));
@@ -89,15 +112,7 @@ replica_answer cache_host_state::execute(const request& x,
   const auto& memory = node_->worker.answers;
   if (body.is_read && !memory->admits(1))
     return refusal(0, errc::overloaded);
-  core::cache_result result;
-  if (body.what == owner_request::flush) {
-    cache_->flush(ks, body.expires_at_ms);
-    result.bytes = encode(core::reply::ok());
-  } else {
-    cache_->visit(ks, x.op.slot, x.op.key, [&](core::item_access& key) {
-      result = core::execute(body, key, *node_->procedures, random_());
-    });
-  }
+  auto result = cache_->execute(ks, x.op, body, random_());
   if (result.what == status::too_large)
     return refusal(0, errc::value_too_large,
                    "the value is too large for the cache " + ks.settings->name
@@ -116,12 +131,14 @@ void cache_host_state::forward(request&& x, core::member_index owner) {
   auto link = links_.find(owner);
   // A miss now is better than a hit that may never come.
   if (link == links_.end()
-      || (x.verb == client_verb::get
-          && node_->cluster.peers[owner].health != 0))
-    return refuse(x, errc::unavailable,
-                  cache_->view().cluster->at(owner).name
-                    + " owns the key's slot and is unreachable; start it, or "
-                      "run 'covey remove' if it is lost");
+      || (x.verb == client_verb::get && node_->cluster.peers[owner].health != 0
+          && !is_responding(owner)))
+    return refuse(
+      x, errc::unavailable,
+      cache_->view().cluster->at(owner).name
+        + " owns the key's slot and is unreachable; retry in a few seconds, or "
+          "run 'covey remove --force' if most members are lost");
+  x.owner = owner;
   ticket id;
   auto op = x.op;
   *forwarded_.add(id) = std::move(x);
@@ -137,12 +154,64 @@ void cache_host_state::hold(request&& x) {
   held_.push_back(std::move(x));
 }
 
+bool cache_host_state::is_responding(core::member_index owner) const {
+  auto link = links_.find(owner);
+  return link != links_.end()
+         && cache_->now_us()
+              < link->second.responded_us + cache_->settings().timeout_us;
+}
+
+void cache_host_state::invalidate(const request& x) {
+  auto body = core::decode_cache_request(x.op.payload());
+  const auto* ks = cache_->view().find(x.op.keyspace);
+  if (!body || !body->is_on_key() || body->is_read || ks == nullptr)
+    return;
+  auto owner = ks->slots.at(x.op.slot).owner;
+  if (owner == node_->self) {
+    execute(x, {owner_request::invalidate, x.op.payload()}, *ks);
+  } else if (x.client) {
+    failed_writes_.add(owner, {x.op.keyspace, x.op.slot, x.op.key.str(),
+                               core::invalidation_of(x.op.payload())});
+    // It must precede the client's next write of the key.
+    send_invalidations(owner);
+  }
+}
+
+void cache_host_state::send_invalidations(core::member_index owner) {
+  const auto& member = cache_->view().cluster->at(owner);
+  // A member that loses its slots drops their items.
+  auto is_obsolete
+    = member.is_cache_suspended || member.state == core::member_state::removed;
+  auto is_linked = links_.count(owner) != 0;
+  if (!is_obsolete && !is_linked)
+    return;
+  auto writes = failed_writes_.take(owner, invalidations_per_batch);
+  for (size_t i = 0; i < writes.size() && is_linked; ++i) {
+    request x;
+    x.op.emplace<replica_cache>().request = std::move(writes[i].request);
+    x.op.keyspace = writes[i].keyspace;
+    x.op.slot = writes[i].slot;
+    x.op.key = writes[i].key;
+    x.op.deadline_us = cache_->now_us() + invalidation_timeout_us;
+    forward(std::move(x), owner);
+  }
+}
+
 void cache_host_state::respond(const request& x, replica_answer&& result) {
+  auto has_failed = core::is_owner_unavailable(result.code);
+  if (!x.peer && !x.client) {
+    if (has_failed || result.code == errc::overloaded)
+      failed_writes_.add(x.owner, {x.op.keyspace, x.op.slot, x.op.key.str(),
+                                   std::string{x.op.payload()}});
+    return;
+  }
+  if (has_failed)
+    invalidate(x);
   if (x.peer) {
     result.id = x.op.id;
     return to_peers_.add(x.peer, std::move(result));
   }
-  if (core::is_owner_unavailable(result.code))
+  if (has_failed)
     ++node_->worker.counters.cache_unavailable;
   auto response = to_cache_answer(result, x.form, x.verb);
   response.id = x.op.id;
@@ -154,54 +223,68 @@ void cache_host_state::refuse(const request& x, errc code, std::string text) {
 }
 
 void cache_host_state::receive(replica_answers& batch) {
+  auto has_responded = false;
   for (auto& result : batch.answers) {
     auto id = ticket::unpack(result.id);
-    if (lease_ && lease_keeper::is_request(result.id)) {
+    if (lease_ && failover_ && lease_keeper::is_request(result.id)) {
       lease_->receive(cache_->view().cluster->epoch(), batch.from, result);
-    } else if (auto* x = forwarded_.find(id)) {
+      if (result.stamp != 0)
+        failover_->heard_from(batch.from);
+    } else if (auto* found = forwarded_.find(id)) {
+      // A failure may add to the table.
+      auto x = std::move(*found);
+      forwarded_.remove(id);
+      has_responded = has_responded || result.code == errc::none;
       // A link that refuses the response to an applied write gives a reason.
       if (result.code == errc::overloaded && !result.text.empty()
-          && x->verb == client_verb::put)
+          && x.verb == client_verb::put)
         result.code = errc::timed_out;
-      if (result.code == errc::not_owner) {
+      if (result.code == errc::not_owner && x.client) {
         ++node_->cluster.epochs_missed;
-        hold(std::move(*x));
+        hold(std::move(x));
       } else {
-        respond(*x, std::move(result));
+        respond(x, std::move(result));
       }
-      forwarded_.remove(id);
     }
   }
+  if (auto link = links_.find(batch.from);
+      has_responded && link != links_.end())
+    link->second.responded_us = node_->wall_us();
   recycle(batch.answers);
 }
 
 void cache_host_state::renew_lease() {
-  const auto& epoch = cache_->view().cluster->epoch();
-  const auto& all = cache_->view().keyspaces;
-  auto is_taking_over
-    = std::any_of(all.begin(), all.end(), [this](const auto& x) {
-        return cache_->now_us() < x.slots.ready_us();
-      });
-  auto op = lease_->next_request(epoch, is_taking_over);
-  for (const auto& [member, link] : links_)
-    if (op && member < epoch.members.size()
-        && core::votes(epoch.members[member]))
+  const auto& view = cache_->view();
+  // Members without a vote are asked too, to learn that they are running.
+  if (auto op = lease_->next_request(view.cluster->epoch(),
+                                     cache_->now_us() < view.ready_us))
+    for (const auto& [member, link] : links_)
       to_owners_.add(link.first, replica_op{*op});
 }
 
 void cache_host_state::tick() {
   cache_->refresh();
   cache_->sweep();
+  auto now_us = cache_->now_us();
   if (lease_ && !cache_->view().keyspaces.empty())
     renew_lease();
+  if (failover_)
+    failover_->tick(cache_->view(), now_us);
+  for (auto owner : failed_writes_.owners())
+    send_invalidations(owner);
   for (auto& x : std::exchange(held_, {}))
     dispatch(std::move(x));
-  forwarded_.each([this](const ticket& id, const request& x) {
-    if (x.op.deadline_us + lost_response_us >= cache_->now_us())
+  std::vector<request> overdue;
+  forwarded_.each([&](const ticket& id, const request& x) {
+    auto misses = x.miss_at_us < now_us && !is_responding(x.owner)
+                  && !cache_->has_just_resumed();
+    if (!misses && x.op.deadline_us + lost_response_us >= now_us)
       return;
-    refuse(x, errc::timed_out);
+    overdue.push_back(x);
     forwarded_.remove(id);
   });
+  for (const auto& x : overdue)
+    refuse(x, errc::timed_out);
 }
 
 void cache_host_state::flush() {
@@ -223,8 +306,10 @@ cache_host_state::start(const cache_host_config& config,
   node_ = node;
   random_.seed(config.seed);
   cache_.emplace(node, config.cache);
-  if (node->worker.index == 0)
+  if (node->worker.index == 0) {
     lease_.emplace(node, config.cache);
+    failover_.emplace(self_, node, config.cache, config.keeper);
+  }
   return {
     [this](client_ops& batch) {
       cache_->refresh();
@@ -247,9 +332,29 @@ cache_host_state::start(const cache_host_config& config,
     [this](peer_up_atom, uint16_t peer, const replica_actor& link) {
       links_.try_emplace(peer, connections{link, link}).first->second.newest
         = link;
+      cache_->refresh();
+      if (failover_)
+        failover_->heard_from(peer);
+      send_invalidations(peer);
+      flush();
     },
     [this](peer_down_atom, uint16_t peer) {
-      links_.erase(peer);
+      cache_->refresh();
+      // Its clients may lose writes, and assume that a failed server loses its
+      // items.
+      if (links_.erase(peer) != 0)
+        cache_->drop_source(peer);
+    },
+    [this](drain_atom) {
+      auto promise = self_->make_response_promise<bool>();
+      auto done = [promise]() mutable {
+        promise.deliver(true);
+      };
+      if (failover_ && !cache_->view().keyspaces.empty())
+        failover_->hand_over(done);
+      else
+        done();
+      return promise;
     },
     [this](tick_atom) {
       tick();

@@ -4,10 +4,12 @@
 #pragma once
 
 #include "covey/actors/cache/cache_access.hpp"
+#include "covey/actors/cache/cache_failover.hpp"
 #include "covey/actors/cache/cache_translation.hpp"
 #include "covey/actors/cache/lease_keeper.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/core/cache/cache_request.hpp"
+#include "covey/core/cache/failed_writes.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/messages/request_table.hpp"
@@ -23,6 +25,7 @@ namespace covey {
 
 struct cache_host_config {
   std::shared_ptr<node_cache> cache;
+  epoch_keeper_actor keeper;
   uint64_t seed = 0;
 };
 
@@ -36,12 +39,18 @@ public:
   static inline constexpr const char* name = "cache-host";
 
 private:
-  /// Comes from either a `client` or a `peer`.
+  /// Comes from a `client` or a `peer`, or else is an invalidation of this
+  /// host.
   struct request : translated_cache_op {
     client_asker_actor client;
     replica_asker_actor peer;
     /// Of a client's request.
     client_verb verb = client_verb::put;
+    /// Of a Memcached read: it misses from this time on, unless it is waiting
+    /// for an owner that keeps responding.
+    uint64_t miss_at_us = UINT64_MAX;
+    /// Where it was forwarded to.
+    core::member_index owner = 0;
   };
 
   struct connections {
@@ -49,6 +58,8 @@ private:
     replica_actor first;
     /// This worker's lane, once that is open.
     replica_actor newest;
+    /// The last response to a forwarded request.
+    uint64_t responded_us = 0;
   };
 
   void add(client_op& op, const client_asker_actor& from);
@@ -63,6 +74,10 @@ private:
                          const cache_keyspace& ks);
   void respond(const request& x, replica_answer&& result);
   void refuse(const request& x, errc code, std::string text = {});
+  /// Removes the value that a failed write would have replaced.
+  void invalidate(const request& x);
+  void send_invalidations(core::member_index owner);
+  bool is_responding(core::member_index owner) const;
   void receive(replica_answers& batch);
   void tick();
   void renew_lease();
@@ -72,8 +87,10 @@ private:
   node_context_ptr node_;
   /// Constructed by `start`.
   std::optional<cache_access> cache_;
-  /// Only the first worker has one.
+  /// Only the first worker has these two.
   std::optional<lease_keeper> lease_;
+  std::optional<cache_failover> failover_;
+  core::failed_writes failed_writes_;
   std::mt19937_64 random_;
   std::map<core::member_index, connections> links_;
   request_table<request> forwarded_;

@@ -62,10 +62,10 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
     request = std::move(encoded->operation);
   } else if (!op.is<client_mutate>()) {
     return error_response(
-      errc::bad_message,
-      "keyspace " + ks.name
-        + " is a cache, whose keys cannot be listed, counted "
-          "or restored; use a keyspace with the policy lww or linearizable");
+      errc::bad_message, "keyspace " + ks.name
+                           + " is a cache, whose keys only Redis clients can "
+                             "list or count, and which cannot be restored; use "
+                             "a keyspace with the policy lww or linearizable");
   } else {
     result.form = cache_result_form::reply;
     request = mutation_for_cache(op.as<client_mutate>());

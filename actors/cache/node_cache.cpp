@@ -40,8 +40,8 @@ const cache_keyspace* cache_view::find(uint32_t id) const {
   return nullptr;
 }
 
-node_cache::node_cache(uint64_t seed, size_t max_value_bytes, uint64_t room_mb)
-  : max_value_bytes_(max_value_bytes), room_mb_(room_mb),
+node_cache::node_cache(uint64_t seed, const cache_settings& settings)
+  : settings_(settings),
     state_(state{std::make_shared<const cache_view>(), std::mt19937_64{seed}}) {
 }
 
@@ -53,6 +53,8 @@ node_cache::newest_view(const node_context& node) {
     return current->view;
   auto next = std::make_shared<cache_view>();
   next->cluster = cluster;
+  next->uses_release_0_5 = core::has_feature(core::format_of(cluster->epoch()),
+                                             core::feature::release_0_5);
   auto leases_end_us = node.exact_us() + core::lease_wait_us(cluster->epoch());
   for (const auto& ks : cluster->caches()) {
     if (ks.removed)
@@ -67,6 +69,8 @@ node_cache::newest_view(const node_context& node) {
                                has_same_size
                                  ? old->stripes
                                  : make_stripes(ks.cache_mb, current->random)});
+    next->ready_us
+      = std::max(next->ready_us, next->keyspaces.back().slots.ready_us());
     // The new era has invalidated the items; this frees their memory at once.
     if (has_same_size && old->settings->emptied_us != ks.emptied_us)
       for (auto& stripe : *old->stripes)
@@ -75,13 +79,13 @@ node_cache::newest_view(const node_context& node) {
   // The caches of the first view were part of the plan at the start.
   if (auto mb = total_cache_mb(*next);
       node.memory_limit_bytes != 0 && current->view->cluster != nullptr
-      && mb > std::max(room_mb_, total_cache_mb(*current->view)))
+      && mb > std::max(settings_.room_mb, total_cache_mb(*current->view)))
     node.log->warn(
       "node: the cache keyspaces now take {} MB, but the memory limit leaves "
       "room for {} MB, so this node could be killed under full load: lower "
       "their cache-mb with 'covey keyspace alter', raise the limit, or restart "
       "the node so that it shrinks its other budgets",
-      mb, room_mb_);
+      mb, settings_.room_mb);
   return current->view = std::move(next);
 }
 

@@ -30,29 +30,43 @@ struct cache_view {
   std::shared_ptr<const core::cluster_view> cluster;
   /// Without removed ones.
   std::vector<cache_keyspace> keyspaces;
+  /// The latest `slot_ownership::ready_us`.
+  uint64_t ready_us = 0;
+  /// Only release 0.5.0 and later can read the epoch.
+  bool uses_release_0_5 = false;
 
   /// Null if there is no such cache.
   const cache_keyspace* find(uint32_t id) const;
+};
+
+struct cache_settings {
+  size_t max_value_bytes = 1 << 20;
+  /// Under a memory limit, caches that grow beyond this in total are logged.
+  uint64_t room_mb = 0;
+  /// memcached.cache-timeout-ms.
+  uint64_t timeout_us = 750'000;
+  /// cluster.cache-failover.
+  bool fails_over = true;
 };
 
 /// Thread-safe. It lasts as long as the process.
 class node_cache {
 public:
   /// `seed` must differ between processes, so that versions do not repeat.
-  /// Under a memory limit, caches that grow beyond `room_mb` in total are
-  /// logged.
-  node_cache(uint64_t seed, size_t max_value_bytes, uint64_t room_mb = 0);
+  node_cache(uint64_t seed, const cache_settings& settings);
 
   /// Of the node's newest epoch.
   std::shared_ptr<const cache_view> newest_view(const node_context& node);
-  size_t max_value_bytes() const {
-    return max_value_bytes_;
+  const cache_settings& settings() const {
+    return settings_;
   }
 
   /// As `core::epoch_lease::end_us`, on `node_context::wall_us`.
   std::atomic<uint64_t> lease_end_us{0};
   /// By member: the number of the latest epoch that it is known to use.
   std::array<std::atomic<uint64_t>, core::max_members> adopted{};
+  /// As `core::item_origin::is_failing`.
+  std::array<std::atomic<bool>, core::max_members + 1> failing_sources{};
 
 private:
   struct state {
@@ -60,8 +74,7 @@ private:
     std::mt19937_64 random;
   };
 
-  size_t max_value_bytes_;
-  uint64_t room_mb_;
+  cache_settings settings_;
   guarded<state> state_;
 };
 

@@ -116,6 +116,9 @@ bool epoch_keeper_state::is_upgraded(const core::epoch_change& change) const {
     return false;
   if (std::holds_alternative<core::set_balancing>(change))
     return true;
+  // A member that hands over its cache slots is about to be away.
+  if (std::holds_alternative<core::suspend_cache_owners>(change))
+    return false;
   if (awaits_rollback_)
     return false;
   if (const auto* added = std::get_if<core::add_keyspace>(&change);

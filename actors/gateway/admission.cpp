@@ -250,7 +250,9 @@ errc admission::validate(client_op& op, const core::placed_keyspace& ks,
   op.deadline_us = effective_deadline(op.deadline_us, now_us);
   if (op.deadline_us < now_us
       || (write != nullptr && write->begin_by_us != 0
-          && write->begin_by_us < now_us))
+          && write->begin_by_us < now_us
+          // A cache turns a late write into a removal.
+          && !ks.is_cache()))
     return errc::deadline_expired;
   if (closed_)
     return errc::shutting_down;

@@ -185,6 +185,7 @@ void partition_host_state::publish() {
     worker.counters.raft_slowed_ticks += activity.slowed_ticks;
     worker.counters.raft_expiry_lag_ms = activity.expiry_lag_ms;
     worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
+    worker.counters.raft_evictions += activity.evictions;
     worker.counters.raft_stale_reads += activity.stale_reads;
     worker.counters.raft_refused_stale_reads += activity.refused_stale_reads;
     worker.counters.raft_transaction_aborts += activity.aborts;

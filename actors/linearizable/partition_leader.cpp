@@ -70,6 +70,7 @@ void apply_settings(const core::partition_settings& settings,
   context.standby = settings.standby;
   context.default_ttl_ms = settings.default_ttl_s * 1000;
   context.feed = settings.feed;
+  context.eviction = settings.eviction;
   context.split = settings.split;
 }
 
@@ -138,7 +139,7 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
   const auto* executor = work_->executor();
   return executor == nullptr
          || executor->has_chores(date_ms, may_expire, settings_.feed,
-                                 settings_.split);
+                                 settings_.split, settings_.eviction);
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
@@ -233,6 +234,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
   lock_waiters_.merge(work_->executor()->take_lock_waiters());
   splits_ = work_->executor()->report_splits();
+  budget.activity.evictions += work_->executor()->take_evictions();
   auto earlier_aborts = locks_.aborts;
   locks_ = work_->executor()->report_locks();
   budget.activity.aborts += locks_.aborts - earlier_aborts;

@@ -1,5 +1,6 @@
 #include "covey/actors/memcached/memcached_session.hpp"
 
+#include "covey/actors/ports/cache_owners.hpp"
 #include "covey/core/cache/cache_request.hpp"
 #include "covey/core/memcached/item_procedure.hpp"
 
@@ -11,6 +12,7 @@ namespace {
 
 using core::keyspace_right;
 using protocol::action;
+using protocol::port_counters;
 using protocol::status;
 
 /// For a client that has not logged in.
@@ -30,6 +32,8 @@ struct memcached_session::saved_command {
   protocol::reply_form form;
   std::string key;
   std::string flags;
+  /// Without its value.
+  protocol::operation op;
   bool writes = false;
   /// The protocol can report that the command had no effect without an error.
   bool may_be_declined = false;
@@ -39,7 +43,14 @@ struct memcached_session::saved_command {
 
 memcached_session::memcached_session(session_start start, session_config config)
   : basic_session(std::move(start), config.keyspace),
-    config_(std::move(config)) {}
+    config_(std::move(config)) {
+  config_.counters->add(port_counters::total_connections);
+}
+
+void memcached_session::on_transfer(size_t received, size_t sent) {
+  config_.counters->add(port_counters::bytes_read, received);
+  config_.counters->add(port_counters::bytes_written, sent);
+}
 
 basic_session::step memcached_session::start_command(std::string_view& input) {
   protocol::parser_limits limits;
@@ -127,7 +138,9 @@ bool memcached_session::run_item(const protocol::command& x) {
   }
   auto run_here = [this, &x](core::item_access& item) {
     std::string buffer;
-    reply(x, execute(x.op, item, buffer));
+    auto outcome = execute(x.op, item, buffer);
+    config_.counters->count(x.op, outcome.what);
+    reply(x, outcome);
   };
   if (keyspace().visit_local_item(key, writes, run_here))
     return true;
@@ -148,6 +161,8 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   result->position
     = open(std::move(claim), x.key.size() + x.flags.size() + x.op.value.size());
   result->form = x;
+  result->op = x.op;
+  result->op.value = {};
   result->form.key = result->key = x.key;
   result->form.flags = result->flags = x.flags;
   result->writes = x.what == action::flush || x.op.writes();
@@ -167,11 +182,11 @@ void memcached_session::finish_item(const saved_command& x,
   open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
   if (result.is_error())
     return fail(x, result.as_failure());
+  auto outcome = protocol::outcome_of(result).value_or(
+    protocol::outcome{status::failed, result.text});
+  config_.counters->count(x.op, outcome.what);
   finish(x.position, [&](std::string& out) {
-    write(x.form,
-          protocol::outcome_of(result).value_or(
-            protocol::outcome{status::failed, result.text}),
-          out);
+    write(x.form, outcome, out);
   });
 }
 
@@ -191,6 +206,8 @@ void memcached_session::fail(const saved_command& x, request_failure failure) {
   // After an error, many clients would stop using this node for all keys.
   else if (is_cache && code == errc::unavailable && x.may_be_declined)
     outcome = {status::not_stored};
+  if (x.form.what == action::item)
+    config_.counters->count(x.op, outcome.what);
   finish(x.position, [&](std::string& out) {
     write(x.form, outcome, out);
   });
@@ -202,6 +219,7 @@ bool memcached_session::run_flush(const protocol::command& x) {
   key_order::claim alone{key_order::rule::alone, true};
   if (!keyspace().order().may_start(alone))
     return false;
+  config_.counters->add(port_counters::cmd_flush);
   auto delay = std::max<protocol::expiry>(x.op.ttl.value_or(0), 0);
   const auto* ks = keyspace().keyspace();
   auto respond
@@ -233,9 +251,9 @@ bool memcached_session::run_flush(const protocol::command& x) {
       else
         done(result);
     };
-    keyspace().flush_cache(
-      delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0,
-      or_else_empty);
+    flush_cache(host(), *ks,
+                delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0,
+                or_else_empty);
   } else if (!keyspace().is_linearizable()) {
     done(core::reply::error(needs_item_keyspace));
   } else if (delay != 0) {

@@ -4,6 +4,7 @@
 
 #include "covey/actors/ports/basic_session.hpp"
 #include "covey/actors/ports/rate_pause.hpp"
+#include "covey/core/memcached/port_counters.hpp"
 #include "covey/core/memcached/reply_writer.hpp"
 
 #include <functional>
@@ -20,6 +21,8 @@ struct session_config {
   /// Nothing if there is no such group of statistics.
   std::function<std::optional<protocol::statistics>(std::string_view group)>
     statistics;
+  /// Of the session's worker.
+  protocol::port_counters* counters = nullptr;
 };
 
 /// Clients choose features by this version.
@@ -35,6 +38,7 @@ private:
   using saved_ptr = std::shared_ptr<const saved_command>;
 
   step start_command(std::string_view& input) override;
+  void on_transfer(size_t received, size_t sent) override;
   /// These return false if the command must wait for earlier ones.
   bool run(const protocol::command& x);
   bool run_item(const protocol::command& x);

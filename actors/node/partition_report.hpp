@@ -54,6 +54,7 @@ struct partition_activity {
   /// left to the leader.
   uint64_t stale_reads = 0;
   uint64_t refused_stale_reads = 0;
+  uint64_t evictions = 0;
   /// Prepared parts of transactions that the node's leaders have aborted.
   uint64_t aborts = 0;
 };

@@ -128,6 +128,12 @@ void supervisor_state::drain_all(child_spec::kind role, caf::timespan timeout,
 }
 
 void supervisor_state::drain() {
+  drain_all(child_spec::kind::cache, handover_timeout, [this](bool) {
+    drain_ports();
+  });
+}
+
+void supervisor_state::drain_ports() {
   stopping = true;
   drain_all(child_spec::kind::port, config.drain_timeout, [this](bool) {
     drain_gateways();

@@ -26,6 +26,7 @@ struct child_spec {
     shard,
     keeper,
     partitions,
+    cache,
     authenticator,
     gateway,
     /// Serves the clients of another protocol, through a gateway.
@@ -84,6 +85,7 @@ struct supervisor_state {
   void child_down(const caf::down_msg& msg);
   void end_node(wire::ChildEvent&& event, const std::string& why);
   void drain();
+  void drain_ports();
   void drain_gateways();
   void hand_over_partitions();
   void drain_shards();

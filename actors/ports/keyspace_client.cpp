@@ -2,7 +2,7 @@
 
 #include "covey/actors/ports/call_slots.hpp"
 #include "covey/core/cache/cache_request.hpp"
-#include "covey/core/cache/slot_ownership.hpp"
+#include "covey/core/cache/item_log.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/linearizable/operation.hpp"
@@ -170,6 +170,7 @@ void call_on_item(keyspace_host& host, const core::keyspace* ks,
   auto call = core::encode(x.arguments);
   core::cache_request request{core::cache_request::kind::item_call, call};
   request.is_read = !x.writes();
+  request.expected = core::source_of(host.self());
   ask_for_reply(host,
                 x.scope.at_leader(
                   x.key, {encode(request), core::slot_of(x.key, ks->hash_tags)},
@@ -495,25 +496,6 @@ void keyspace_client::call_partitions(const core::argument_list& arguments,
   send_to_partitions(core::encode_operation(core::command_list{
                        core::command_mode::atomic, {}, {arguments}, nonce}),
                      writes, std::move(done));
-}
-
-void keyspace_client::flush_cache(uint64_t at_ms, reply_to done) const {
-  const auto* ks = keyspace();
-  COVEY_CHECK(ks != nullptr && ks->is_cache());
-  core::shared_bytes flush = encode(core::cache_request{
-    core::cache_request::kind::flush, {}, at_ms, ks->placements});
-  auto slots = core::slot_of_each_owner(*ks);
-  batch_handlers handlers;
-  handlers.on_success = [done] {
-    done(reply::ok());
-  };
-  handlers.on_error = std::move(done);
-  run_batch(
-    *host_, slots.size(),
-    [scope = scope_, flush, slots](size_t i) {
-      return scope.at_leader({}, {flush, slots[i]}, true);
-    },
-    std::move(handlers));
 }
 
 void keyspace_client::kill_scripts(reply_to done) const {

@@ -157,10 +157,6 @@ public:
   void call_partitions(const core::argument_list& arguments, bool writes,
                        reply_to done) const;
 
-  /// Needs a cache keyspace. Each owner drops its items at `at_ms`, or now if
-  /// that is 0. Replies OK, or an error if any owner is unavailable.
-  void flush_cache(uint64_t at_ms, reply_to done) const;
-
   /// Kills the long script that each partition is running, and replies with
   /// their number. Other keyspaces have none.
   void kill_scripts(reply_to done) const;

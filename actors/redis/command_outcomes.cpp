@@ -7,11 +7,27 @@ namespace covey::redis {
 
 namespace {
 
+/// The port sees only the reply, so an empty one counts as a miss.
+void count_lookups(const core::command_spec& spec, const core::reply& result,
+                   core::port_statistics& out) {
+  using kind = core::reply::kind;
+  if (!result.items.empty() && spec.name == "mget") {
+    for (const auto& x : result.items)
+      count_lookups(spec, x, out);
+    return;
+  }
+  auto is_hit = result.what == kind::bulk || result.number != 0
+                || !result.items.empty() || !result.text.empty();
+  ++(is_hit ? out.hits : out.misses);
+}
+
 void end_command(redis_host& host, const counted_command& x,
                  const core::reply& result, uint64_t duration_us) {
   ended_request ended{
     verb_of(*x.spec), result.code(), {}, !x.spec->has(flag::blocking)};
   ended.duration_us = duration_us;
+  if (ended.verb == client_verb::get && !result.is_error())
+    count_lookups(*x.spec, result, host.monitor().statistics);
   if (x.is_dropped) {
     ended.code = errc::unavailable;
     ended.reflects_load = false;

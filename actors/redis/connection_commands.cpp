@@ -134,8 +134,9 @@ reply greet(redis_host& host, redis_client& client,
      reply::bulk(redis_version), reply::bulk("proto"),
      reply::integer(client.protocol), reply::bulk("id"),
      reply::integer(static_cast<int64_t>(client.id)), reply::bulk("mode"),
-     reply::bulk("standalone"), reply::bulk("role"), reply::bulk("master"),
-     reply::bulk("modules"), reply::array(), reply::bulk("availability_zone"),
+     reply::bulk(client.is_on_sentinel_port ? "sentinel" : "standalone"),
+     reply::bulk("role"), reply::bulk("master"), reply::bulk("modules"),
+     reply::array(), reply::bulk("availability_zone"),
      reply::bulk(host.view().at(host.self()).data_centre)});
 }
 

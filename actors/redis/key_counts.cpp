@@ -31,7 +31,8 @@ void key_counts::start(size_t database) {
   client.database = database;
   auto& x = counts_[database];
   x.is_wanted = client.is_there;
-  x.scans = !keyspace_of(host_, database).is_linearizable();
+  const auto* ks = keyspace_of(host_, database).keyspace();
+  x.scans = ks == nullptr || (!ks->is_linearizable() && !ks->is_cache());
   x.started_us = host_.now_us();
   auto done = [this, &x, is_wanted = x.is_wanted](const core::reply& result) {
     if (!*is_wanted)

@@ -1,6 +1,8 @@
 // Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
 
+#include "covey/actors/ports/cache_owners.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/core/cache/item_log.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -36,6 +38,7 @@ struct walk {
     const auto* ks = keyspace.keyspace();
     hash_tags = ks != nullptr && ks->hash_tags;
     is_ordered = ks != nullptr && ks->layout.is_ordered;
+    is_cache = ks != nullptr && ks->is_cache();
   }
 
   uint32_t slot_of(std::string_view key) const {
@@ -48,6 +51,9 @@ struct walk {
   bool hash_tags = false;
   /// All keys are in slot 0, so SCAN returns all that match at once.
   bool is_ordered = false;
+  bool is_cache = false;
+  /// A slot, or a packed `core::cache_cursor`. It is 0 again at the end.
+  uint64_t cursor = 0;
   /// It may stop within a slot.
   bool needs_cursor = true;
   std::string after_key;
@@ -73,18 +79,82 @@ struct walk {
   void fail(const reply& error) {
     done(*this, &error);
   }
+
+  /// Returns whether the key matches.
+  bool add(const std::string& key, core::value_kind type,
+           core::bounded_glob& glob) {
+    if (!glob.matches(pattern, key)
+        || (!kind.empty() && kind != to_string(type)))
+      return false;
+    ++count;
+    if (!counts_only) {
+      keys.push_back(reply::bulk(key));
+      key_bytes += key.size();
+    }
+    return true;
+  }
 };
+
+void go_on(const std::shared_ptr<walk>& x);
+
+/// `next` is the cursor after the page, if there are more keys.
+void end_page(const std::shared_ptr<walk>& x, const core::bounded_glob& glob,
+              std::optional<uint64_t> next) {
+  x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
+  const auto* error
+    = glob.exhausted() ? core::bounded_glob::too_complex
+      : x->key_bytes > x->host.most_answer_bytes()
+        ? (x->is_ordered
+             ? too_many_ordered_keys
+             : "ERR the reply is too large: use SCAN with a small COUNT")
+      : x->is_ordered && x->keys.size() > most_keys ? too_many_ordered_keys
+                                                    : nullptr;
+  if (error != nullptr)
+    return x->fail(reply::error(error));
+  if (x->host.memory().must_release(x->kept.bytes()))
+    return x->fail(out_of_memory());
+  x->pages -= x->pages > 0 ? 1 : 0;
+  x->cursor = next.value_or(0);
+  x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
+  // Within a slot there is no number that says where to go on.
+  auto enough = x->count >= x->wanted || x->pages == 0;
+  if (!next || (enough && (x->after_key.empty() || !x->needs_cursor))
+      || x->keys.size() > most_keys)
+    x->done(*x, nullptr);
+  else
+    go_on(x);
+}
+
+void read_cache_page(const std::shared_ptr<walk>& x,
+                     const core::placed_keyspace& ks) {
+  auto on_page = [x](const core::cache_key_page& page) {
+    core::bounded_glob glob;
+    for (const auto& entry : page.keys)
+      x->add(entry.key, entry.kind, glob);
+    auto next = page.next.pack();
+    end_page(x, glob, next != 0 ? std::optional{next} : std::nullopt);
+  };
+  auto on_error = [x](const reply& error) {
+    x->fail(error);
+  };
+  scan_cache(x->host, ks,
+             {core::cache_cursor::unpack(x->cursor), x->page.prefix.view(),
+              x->wanted, on_page, on_error});
+}
 
 void go_on(const std::shared_ptr<walk>& x) {
   if (!*x->is_wanted)
     return;
+  if (const auto* ks = x->keyspace.keyspace(); ks != nullptr && x->is_cache)
+    return read_cache_page(x, *ks);
+  x->page.slot = static_cast<uint16_t>(x->cursor);
   x->keyspace.scan(x->after_key, x->page, [x](const client_answer& a) {
     if (a.code != errc::none) {
       x->fail(error_of(a.failure()));
       return;
     }
     core::bounded_glob glob;
-    auto next_slot = a.next_slot;
+    uint64_t next_slot = a.next_slot;
     x->after_key = a.next_after_key;
     for (const auto& entry : a.entries) {
       if (auto slot = x->slot_of(entry.key); slot > x->last_slot) {
@@ -92,43 +162,14 @@ void go_on(const std::shared_ptr<walk>& x) {
         x->after_key.clear();
         break;
       }
-      if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
-          || (!x->kind.empty()
-              && x->kind != to_string(core::kind_of(entry.values.front()))))
-        continue;
-      if (++x->count == x->wanted)
+      if (!entry.values.empty()
+          && x->add(entry.key, core::kind_of(entry.values.front()), glob)
+          && x->count == x->wanted)
         x->last_slot = x->slot_of(entry.key);
-      if (x->counts_only)
-        continue;
-      x->keys.push_back(reply::bulk(entry.key));
-      x->key_bytes += entry.key.size();
     }
-    x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
-    const auto* error
-      = glob.exhausted() ? core::bounded_glob::too_complex
-        : x->key_bytes > x->host.most_answer_bytes()
-          ? (x->is_ordered
-               ? too_many_ordered_keys
-               : "ERR the reply is too large: use SCAN with a small COUNT")
-        : x->is_ordered && x->keys.size() > most_keys ? too_many_ordered_keys
-                                                      : nullptr;
-    if (error != nullptr)
-      return x->fail(reply::error(error));
-    if (x->host.memory().must_release(x->kept.bytes()))
-      return x->fail(out_of_memory());
-    x->pages -= x->pages > 0 ? 1 : 0;
-    x->page.slot = static_cast<uint16_t>(next_slot);
-    x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
-    auto ends = next_slot >= core::slot_count;
-    // Within a slot there is no number that says where to go on.
-    auto enough = x->count >= x->wanted || x->pages == 0;
-    if (ends || (enough && (x->after_key.empty() || !x->needs_cursor))
-        || x->keys.size() > most_keys) {
-      x->page.slot = ends ? 0 : x->page.slot;
-      x->done(*x, nullptr);
-      return;
-    }
-    go_on(x);
+    end_page(x, glob,
+             next_slot < core::slot_count ? std::optional{next_slot}
+                                          : std::nullopt);
   });
 }
 
@@ -136,10 +177,11 @@ void scan(redis_call& call) {
   core::key_scan_options options;
   if (auto error = options.parse(call.arguments); error.is_error())
     return call.done(std::move(error));
-  if (options.cursor < 0 || options.cursor >= core::slot_count)
-    return call.done(reply::array({reply::bulk("0"), reply::array()}));
   auto x = std::make_shared<walk>(call, std::move(options.pattern));
-  x->page.slot = static_cast<uint16_t>(options.cursor);
+  if (options.cursor < 0
+      || (options.cursor >= core::slot_count && !x->is_cache))
+    return call.done(reply::array({reply::bulk("0"), reply::array()}));
+  x->cursor = static_cast<uint64_t>(options.cursor);
   x->kind = std::move(options.type);
   x->wanted = options.count;
   x->pages = scanned_pages;
@@ -147,10 +189,9 @@ void scan(redis_call& call) {
   x->page.max_bytes = static_cast<uint32_t>(
     std::min<size_t>(x->wanted, page_bytes / bytes_per_key) * bytes_per_key);
   x->done = [done = std::move(call.done)](walk& w, const reply* error) {
-    done(error != nullptr
-           ? *error
-           : reply::array({reply::bulk(std::to_string(w.page.slot)),
-                           reply::array(std::move(w.keys))}));
+    done(error != nullptr ? *error
+                          : reply::array({reply::bulk(std::to_string(w.cursor)),
+                                          reply::array(std::move(w.keys))}));
   };
   go_on(x);
 }
@@ -183,6 +224,9 @@ void dbsize(redis_call& call) {
                         call.done))
     return;
   auto x = std::make_shared<walk>(call, "*");
+  if (x->is_cache)
+    return count_cache(call.host, *x->keyspace.keyspace(),
+                       std::move(call.done));
   x->counts_only = true;
   x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
     done(error != nullptr ? *error
@@ -194,13 +238,20 @@ void dbsize(redis_call& call) {
 /// One of the first keys after a slot that is drawn.
 void randomkey(redis_call& call) {
   auto x = std::make_shared<walk>(call, "*");
-  x->page.slot = static_cast<uint16_t>(
-    x->is_ordered ? 0 : call.host.random() % core::slot_count);
+  x->cursor = x->is_ordered ? 0 : call.host.random() % core::slot_count;
+  if (x->is_cache)
+    x->cursor
+      = core::cache_cursor{call.host.random() % call.host.view().members(),
+                           call.host.random()
+                             % core::item_log::buckets_for(
+                               uint64_t{x->keyspace.keyspace()->cache_mb}
+                               << 20)}
+          .pack();
   x->needs_cursor = false;
   x->wanted = 1;
   x->page.max_bytes = 8 * bytes_per_key;
   auto draw = call.host.random();
-  auto wraps = std::make_shared<bool>(x->page.slot != 0);
+  auto wraps = std::make_shared<bool>(x->cursor != 0);
   std::weak_ptr<walk> weak = x;
   x->done = [=, done = std::move(call.done)](walk& w, const reply* error) {
     if (error != nullptr) {
@@ -208,7 +259,7 @@ void randomkey(redis_call& call) {
     } else if (!w.keys.empty()) {
       done(w.keys[draw % w.keys.size()]);
     } else if (std::exchange(*wraps, false)) {
-      w.page.slot = 0;
+      w.cursor = 0;
       go_on(weak.lock());
     } else {
       done(reply{});

@@ -64,33 +64,60 @@ void gather_figures(redis_host& host, result_to<const worker_figures&> done) {
     });
 }
 
+/// A keyspace in the terms of Redis's `maxmemory`.
+struct memory_limit {
+  uint64_t bytes = 0;
+  const char* policy = "noeviction";
+};
+
+memory_limit memory_limit_of(redis_host& host, size_t database) {
+  const auto* ks = keyspace_of(host, database).keyspace();
+  if (ks != nullptr && ks->is_cache())
+    return {uint64_t{ks->cache_mb} << 20, "allkeys-lru"};
+  if (ks == nullptr || ks->eviction == core::eviction_policy::noeviction)
+    return {};
+  return {uint64_t{ks->quota.max_mb} << 20,
+          core::eviction_policy_names.at(static_cast<size_t>(ks->eviction))};
+}
+
+/// A command on its way to the first worker.
+struct node_command {
+  std::vector<std::string> line;
+  rights_ptr rights;
+  bool is_in_transaction = false;
+  size_t database = 0;
+  bool is_on_sentinel_port = false;
+};
+
 /// The lines of each section.
-std::map<std::string, std::string>
-info_sections(redis_host& host, const worker_figures& total,
-              const core::client_rights& rights) {
-  auto result = host.figures();
+std::map<std::string, std::string> info_sections(redis_host& host,
+                                                 const worker_figures& total,
+                                                 const node_command& command) {
+  auto result = host.figures(command.database);
+  auto limit = memory_limit_of(host, command.database);
   const auto& statistics = total.statistics;
   auto channels = [&](core::channel_kind kind) {
     return host.shared().subscriptions.lock()->names(kind);
   };
   result["Server"].insert(
     0, info_line("redis_version", redis_version)
-         + info_line("redis_mode", "standalone")
+         + info_line("redis_mode",
+                     command.is_on_sentinel_port ? "sentinel" : "standalone")
          + info_line("covey_version", core::build_version)
          + info_line("availability_zone",
                      host.view().at(host.self()).data_centre));
   result["Clients"]
     += info_line("blocked_clients", host.blocked().commands.size())
        + info_line("tracking_clients", host.shared().tracking_clients.load());
-  result["Memory"] += core::info_bytes("maxmemory", 0)
-                      + info_line("maxmemory_policy", "noeviction")
+  result["Memory"] += core::info_bytes("maxmemory", limit.bytes)
+                      + info_line("maxmemory_policy", limit.policy)
                       + info_line("mem_clients_normal", total.client_bytes)
                       + info_line("mem_clients_pubsub", total.message_bytes);
   result["Persistence"] = "loading:0\r\nrdb_bgsave_in_progress:0\r\n"
                           "aof_enabled:1\r\naof_rewrite_in_progress:0\r\n";
   result["Stats"].insert(
     0,
-    statistics.totals() + info_line("evicted_keys", "0")
+    statistics.totals()
       + info_line("pubsub_channels", channels(core::channel_kind::plain))
       + info_line("pubsub_patterns", channels(core::channel_kind::pattern))
       + info_line("pubsubshard_channels", channels(core::channel_kind::shard)));
@@ -102,7 +129,10 @@ info_sections(redis_host& host, const worker_figures& total,
   result["Errorstats"] = statistics.by_error();
   result["Cluster"]
     = info_line("cluster_enabled", host.is_cluster() ? "1" : "0");
-  result["Keyspace"] = keyspace_lines(host, rights);
+  result["Keyspace"] = keyspace_lines(host, *command.rights);
+  if (command.is_on_sentinel_port)
+    for (const auto* section : {"Replication", "Cluster"})
+      result.erase(section);
   return result;
 }
 
@@ -122,21 +152,15 @@ std::vector<std::string> wanted_sections(const std::vector<std::string>& line) {
   return result;
 }
 
-/// A command on its way to the first worker.
-struct node_command {
-  std::vector<std::string> line;
-  rights_ptr rights;
-  bool is_in_transaction = false;
-};
-
 /// One worker runs these commands, so that all clients see one state.
 template <void (*Run)(redis_host&, const node_command&, const reply_to&)>
 void on_first_worker(redis_call& call) {
   call.host.workers().call<reply>(
     port_workers::first,
     [x = node_command{std::move(call.arguments), call.client.rights,
-                      call.connection == nullptr}](redis_host& host,
-                                                   const reply_to& done) {
+                      call.connection == nullptr, call.client.database,
+                      call.client.is_on_sentinel_port}](redis_host& host,
+                                                        const reply_to& done) {
       Run(host, x, done);
     },
     std::move(call.done));
@@ -144,9 +168,8 @@ void on_first_worker(redis_call& call) {
 
 void info(redis_host& host, const node_command& command, const reply_to& done) {
   auto wanted = wanted_sections(command.line);
-  auto format = [&host, rights = command.rights, wanted,
-                 done](const worker_figures& total) {
-    auto sections = info_sections(host, total, *rights);
+  auto format = [&host, command, wanted, done](const worker_figures& total) {
+    auto sections = info_sections(host, total, command);
     std::string text = "txt:";
     for (const auto& name : wanted)
       text.append(name == wanted.front() ? "# " : "\r\n# ")
@@ -165,15 +188,17 @@ void info(redis_host& host, const node_command& command, const reply_to& done) {
     respond();
 }
 
-reply config_get(redis_host& host, const std::vector<std::string>& line) {
+reply config_get(redis_host& host, const node_command& command) {
+  const auto& line = command.line;
+  auto limit = memory_limit_of(host, command.database);
   const auto& slow = host.monitor().slow_commands;
   auto all = host.settings();
   all.insert(
     {{"appendonly", "yes"},
      {"databases", std::to_string(host.databases().size())},
      {"latency-monitor-threshold", "0"},
-     {"maxmemory", "0"},
-     {"maxmemory-policy", "noeviction"},
+     {"maxmemory", std::to_string(limit.bytes)},
+     {"maxmemory-policy", limit.policy},
      {notification_option, host.pubsub().changes().exchange.flags().text()},
      {"save", ""},
      {slowlog_threshold, std::to_string(slow.threshold_us)},
@@ -253,12 +278,15 @@ void config(redis_host& host, const node_command& command,
   auto part = lower(xs[1]);
   auto name = xs.size() == 4 ? lower(xs[2]) : "";
   if (part == "get" && xs.size() > 2)
-    done(config_get(host, xs));
+    done(config_get(host, command));
   else if (part == "resetstat" && xs.size() == 2)
     reset_statistics(host, done);
   else if (part == "set"
            && (name == slowlog_threshold || name == slowlog_length))
     set_slowlog_option(host, name, xs[3], done);
+  else if (part == "set" && (name == "maxmemory" || name == "maxmemory-policy"))
+    done(reply::error("ERR this is an option of the keyspace: run 'covey "
+                      "keyspace alter NAME --max-mb N --eviction POLICY'"));
   else if (part == "set" && name == notification_option)
     set_notifications(host, xs[3], done);
   else

@@ -49,6 +49,7 @@ struct redis_client {
   core::consistency level;
   /// After READONLY.
   bool accepts_stale_reads = false;
+  bool is_on_sentinel_port = false;
   /// False once it has gone: what takes long is to end then.
   std::shared_ptr<bool> is_there = std::make_shared<bool>(true);
 };
@@ -133,7 +134,7 @@ public:
   /// Scripts that clients have sent, by the SHA-1 of their text.
   virtual known_scripts& scripts() = 0;
   /// The lines of INFO about the process, by section.
-  virtual std::map<std::string, std::string> figures() const = 0;
+  virtual std::map<std::string, std::string> figures(size_t database) const = 0;
   /// For CONFIG GET, under the names that Redis uses.
   virtual std::map<std::string, std::string> settings() const {
     return {};

@@ -127,11 +127,23 @@ reply sentinel_subcommand(redis_host& host,
 void sentinel(redis_call& call) {
   if (must_leave(call.host, 0) && core::lower(call.arguments[1]) != "ckquorum")
     return disconnect(call);
-  call.done(sentinel_subcommand(call.host, call.arguments));
+  auto result = sentinel_subcommand(call.host, call.arguments);
+  // Only the Redis ports of the other nodes are known, which such a client
+  // would take for data servers.
+  if (call.client.is_on_sentinel_port
+      && core::lower(call.arguments[1]) == "sentinels")
+    result.items.clear();
+  call.done(std::move(result));
 }
 
 /// Every node accepts writes, so only one that is cut off is not a master.
 void role(redis_call& call) {
+  if (call.client.is_on_sentinel_port) {
+    auto names = reply::array();
+    for (const auto& name : call.host.failover().master_names)
+      names.items.push_back(reply::bulk(name));
+    return call.done(reply::array({reply::bulk("sentinel"), std::move(names)}));
+  }
   call.done(
     is_cut_off(call.host, call.client.database)
       ? reply::array({reply::bulk("slave"), reply::bulk("?"), reply::integer(0),

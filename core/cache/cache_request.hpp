@@ -34,6 +34,14 @@ struct cache_request {
     flush = 8,
     /// Asks a voter to confirm the sender's epoch.
     confirm = 9,
+    /// Lists about `max_reply_bytes` keys that begin with `payload`. The result
+    /// is an encoded `cache_key_page`.
+    scan = 10,
+    /// The result is an encoded reply with the number of the owner's items.
+    count = 11,
+    /// `payload` is an encoded write that has failed. The item is removed if
+    /// the write would have replaced it. Without a key, all items are removed.
+    invalidate = 12,
   };
 
   kind what = kind::get;
@@ -41,11 +49,18 @@ struct cache_request {
   /// For calls, the expiry of a new value that gets none of its own.
   uint64_t expires_at_ms = 0;
   /// Of a transaction: the key's version, or 0 if it must not exist. Of a
-  /// flush: the `keyspace::placements` for which the owners were chosen.
+  /// flush: the `keyspace::placements` for which the owners were chosen. Of an
+  /// item call: its `item_source`. Of a scan: its `cache_cursor`.
   std::optional<uint64_t> expected{};
   uint64_t max_reply_bytes = 32 << 20;
   /// The request may as well miss, and need not wait for a slot to be ready.
   bool is_read = false;
+  /// As `item_origin::delay::possible`.
+  bool may_be_late = false;
+
+  bool is_on_key() const {
+    return what <= kind::item_call;
+  }
 };
 
 /// Whether a failure means that the owner of a key could not serve the request,
@@ -58,6 +73,8 @@ inline bool is_owner_unavailable(errc code) {
 std::string encode(const cache_request& x);
 /// The payload is a view into `bytes`.
 std::optional<cache_request> decode_cache_request(std::string_view bytes);
+/// The `invalidate` request for an encoded write.
+std::string invalidation_of(std::string_view write);
 void append_call(const argument_list& call, std::string& payload);
 /// The value is a view into `bytes`.
 std::optional<item> decode_item(std::string_view bytes);
@@ -69,7 +86,7 @@ struct cache_result {
   std::string bytes{};
 };
 
-/// Runs any request but a flush or a confirmation.
+/// Runs a request that `is_on_key`.
 cache_result execute(const cache_request& x, item_access& key,
                      const procedure_table& procedures, uint64_t random);
 

@@ -6,15 +6,23 @@
 
 namespace covey::core {
 
+namespace {
+
+constexpr uint64_t expired_at_once = 1;
+
+} // namespace
+
 std::optional<item> cached_item::find() {
   found_ = log_.find(key_, context_.now_ms);
-  if (found_ != nullptr && found_->era < eras_.first_valid)
+  if (found_ != nullptr
+      && (found_->era < eras_.first_valid
+          || (origin_.source != 0 && found_->source != origin_.source
+              && origin_.is_failing[found_->source])))
     remove();
   if (found_ == nullptr)
     return std::nullopt;
-  auto now_s = static_cast<uint32_t>(context_.now_ms / 1000);
   return item{found_->value(), found_->expires_at_ms, found_->version,
-              now_s - std::min(now_s, found_->used_s), found_->was_read != 0};
+              found_->idle_s(context_.now_ms), found_->was_read != 0};
 }
 
 void cached_item::count_read(bool marks) {
@@ -29,17 +37,26 @@ uint64_t cached_item::store(std::string_view value, uint64_t expires_at_ms,
                             uint64_t same_version) {
   if (value.size() > context_.max_value_bytes)
     return 0;
-  auto was_read = same_version != 0 && found_ != nullptr && found_->was_read;
+  auto is_same = same_version != 0 && found_ != nullptr;
+  auto was_read = is_same && found_->was_read;
+  auto source
+    = is_same ? static_cast<item_source>(found_->source) : origin_.source;
   found_ = log_.store(key_, {value, expires_at_ms, same_version}, eras_.current,
                       context_.now_ms);
   if (found_ == nullptr)
     return 0;
   found_->was_read = was_read ? 1 : 0;
+  found_->source = source;
+  if (origin_.lateness != item_origin::delay::none)
+    log_.set_expiry(*found_, expired_at_once);
   return found_->version;
 }
 
 uint64_t cached_item::set_expiry(uint64_t expires_at_ms) {
   COVEY_CHECK(found_ != nullptr);
+  if (origin_.lateness == item_origin::delay::failed
+      || found_->expires_at_ms == expired_at_once)
+    return found_->version;
   log_.set_expiry(*found_, expires_at_ms);
   item_log::note_use(*found_, context_.now_ms);
   return found_->version;

@@ -5,8 +5,27 @@
 #include "covey/core/cache/item_log.hpp"
 
 #include <algorithm>
+#include <atomic>
 
 namespace covey::core {
+
+/// Where a request comes from.
+struct item_origin {
+  enum class delay : uint8_t {
+    none,
+    /// The client may have given up the request, and sent later ones. What the
+    /// request stores must not be read.
+    possible,
+    /// The request has failed, so it may only remove the item.
+    failed,
+  };
+
+  item_source source = 0;
+  delay lateness = delay::none;
+  /// By source: its clients may have moved to other nodes after losing writes.
+  /// Null if `source` is 0.
+  const std::atomic<bool>* is_failing = nullptr;
+};
 
 class cached_item final : public item_access {
 public:
@@ -18,8 +37,8 @@ public:
 
   /// Nothing else may use `log` while this object exists.
   cached_item(item_log& log, const item_key& key, eras valid,
-              const item_context& context)
-    : log_(log), key_(key), eras_(valid), context_(context) {
+              const item_context& context, const item_origin& origin = {})
+    : log_(log), key_(key), eras_(valid), context_(context), origin_(origin) {
     context_.max_value_bytes
       = std::min(context.max_value_bytes, log.max_value_bytes(key.text.size()));
   }
@@ -44,6 +63,7 @@ private:
   item_key key_;
   eras eras_;
   item_context context_;
+  item_origin origin_;
   item_log::entry* found_ = nullptr;
   std::optional<bool> was_hit_;
 };

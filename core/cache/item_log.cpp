@@ -51,8 +51,19 @@ std::string_view item_log::entry::value() const {
   return {reinterpret_cast<const char*>(this + 1) + key_size, value_size};
 }
 
+uint32_t item_log::entry::idle_s(uint64_t now_ms) const {
+  constexpr uint32_t range_s = 1 << 27;
+  auto result = static_cast<uint32_t>((now_ms / 1000 - used_s) % range_s);
+  // The clock may have been set back.
+  return result < range_s / 2 ? result : 0;
+}
+
+uint64_t item_log::buckets_for(uint64_t bytes) {
+  return bytes / log_bytes_per_bucket;
+}
+
 item_log::item_log(uint64_t bytes, uint64_t first_version)
-  : bucket_count_(bytes / log_bytes_per_bucket),
+  : bucket_count_(buckets_for(bytes)),
     capacity_((bytes - bucket_count_ * sizeof(uint32_t)) / entry_alignment
               * entry_alignment),
     next_version_(first_version) {
@@ -99,6 +110,8 @@ void item_log::unlink(uint32_t* link) {
 
 bool item_log::is_valid(const entry& x, uint64_t now_ms) const {
   return x.version >= min_version_
+         && (x.source >= min_version_of_.size()
+             || x.version >= min_version_of_[x.source])
          && (x.expires_at_ms == 0 || x.expires_at_ms > now_ms);
 }
 
@@ -115,6 +128,31 @@ void item_log::flush(uint64_t at_ms, uint64_t now_ms) {
   flush_if_due(now_ms);
   flush_at_ms_ = std::max<uint64_t>(at_ms, 1);
   flush_if_due(now_ms);
+}
+
+void item_log::drop_source(item_source source) {
+  if (totals_.items == 0)
+    return;
+  min_version_of_.resize(std::max<size_t>(min_version_of_.size(), source + 1));
+  min_version_of_[source] = next_version_;
+  sweep_.unexamined = bucket_count_;
+}
+
+uint64_t item_log::scan(uint64_t first, uint64_t now_ms,
+                        const std::function<bool(const entry&)>& visit) {
+  constexpr uint64_t max_buckets = 1 << 17;
+  constexpr uint64_t max_entries = 2048;
+  flush_if_due(now_ms);
+  if (totals_.items == 0)
+    return bucket_count_;
+  auto end = std::min(bucket_count_, first + max_buckets);
+  uint64_t entries = 0;
+  for (auto i = first; i < end; ++i)
+    for (auto link = buckets_.get()[i]; link != 0; link = entry_of(link)->next)
+      if (const auto& x = *entry_of(link);
+          (is_valid(x, now_ms) && !visit(x)) || ++entries >= max_entries)
+        end = i + 1;
+  return end;
 }
 
 item_log::entry* item_log::find(const item_key& key, uint64_t now_ms) {

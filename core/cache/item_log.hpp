@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
+#include <vector>
 
 namespace covey::core {
 
@@ -16,6 +17,13 @@ struct item_key {
   /// `hash64` of the text.
   uint64_t hash = 0;
 };
+
+/// The member whose Memcached port has stored an item, plus 1; or 0.
+using item_source = uint16_t;
+
+constexpr item_source source_of(uint16_t member) {
+  return static_cast<item_source>(member + 1);
+}
 
 struct item_totals {
   uint64_t items = 0;
@@ -32,21 +40,24 @@ public:
   struct entry {
     /// The next entry of the same bucket.
     uint32_t next;
-    /// The owner's `slot_ownership::era` when the item was stored.
-    uint32_t era;
-    uint64_t version;
-    uint64_t expires_at_ms : 48;
-    uint64_t key_size : 16;
     uint32_t value_size : 26;
     /// How often the item survives reaching the tail.
     uint32_t chances : 4;
     uint32_t was_read : 1;
     /// Otherwise it is only unused space.
     uint32_t is_linked : 1;
-    uint32_t used_s;
+    uint64_t version;
+    uint64_t expires_at_ms : 48;
+    uint64_t key_size : 16;
+    /// The owner's `slot_ownership::era` when the item was stored.
+    uint64_t era : 26;
+    uint64_t source : 11;
+    /// The lowest bits of the time.
+    uint64_t used_s : 27;
 
     std::string_view key() const;
     std::string_view value() const;
+    uint32_t idle_s(uint64_t now_ms) const;
   };
 
   /// Whether an item from this era is no longer valid.
@@ -72,10 +83,22 @@ public:
   /// Drops, at `at_ms`, all items stored until then, in constant time. Replaces
   /// an earlier request whose time has not come.
   void flush(uint64_t at_ms, uint64_t now_ms);
+  /// Drops all items of this source, in constant time.
+  void drop_source(item_source source);
   /// Frees expired and dropped items in the next `buckets` buckets. After `era`
   /// has changed, the calls examine each item once with `is_dropped`.
   void sweep(size_t buckets, uint64_t now_ms, uint32_t era,
              const drop_rule& is_dropped);
+
+  static uint64_t buckets_for(uint64_t bytes);
+  uint64_t bucket_count() const {
+    return bucket_count_;
+  }
+  /// Visits the items of the buckets from `first` on, and returns the next
+  /// bucket. It stops after a bounded amount of work, or after a bucket in
+  /// which `visit` has returned false.
+  uint64_t scan(uint64_t first, uint64_t now_ms,
+                const std::function<bool(const entry&)>& visit);
 
   const item_totals& totals() const {
     return totals_;
@@ -117,6 +140,8 @@ private:
   uint64_t next_version_;
   /// Items with lower versions were flushed, and are not in the totals.
   uint64_t min_version_ = 0;
+  /// By source: its items with lower versions are dropped.
+  std::vector<uint64_t> min_version_of_;
   /// 0: no flush is pending.
   uint64_t flush_at_ms_ = 0;
   item_totals totals_;

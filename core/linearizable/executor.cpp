@@ -125,6 +125,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       return std::move(last.results);
   }
   context.sender_boot = x.number.run;
+  evictor_.follow(context);
   splits_.follow(context);
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
@@ -166,7 +167,15 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire,
                           const feed_settings& feed,
-                          const split_settings& split) const {
+                          const split_settings& split,
+                          const eviction_settings& eviction) const {
+  return has_rows_to_delete(date_ms, may_expire, feed, split)
+         || (splits_.may_sweep() && evictor_.has_work(eviction));
+}
+
+bool executor::has_rows_to_delete(uint64_t date_ms, bool may_expire,
+                                  const feed_settings& feed,
+                                  const split_settings& split) const {
   auto monotonic_ms = now_ms();
   return (splits_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
          || splits_.has_chores(split) || retries_.has_chores(monotonic_ms)
@@ -176,9 +185,17 @@ bool executor::has_chores(uint64_t date_ms, bool may_expire,
 }
 
 size_t executor::do_chores(execution_context context, size_t budget) {
+  evictor_.follow(context);
   splits_.follow(context);
-  if (!has_chores(context.now_ms, context.may_expire, context.feed,
-                  context.split)) {
+  auto count = delete_rows(context, budget);
+  if (splits_.may_sweep())
+    count += evictor_.evict(context, budget, splits_.has_foreign_rows());
+  return count;
+}
+
+size_t executor::delete_rows(const execution_context& context, size_t budget) {
+  if (!has_rows_to_delete(context.now_ms, context.may_expire, context.feed,
+                          context.split)) {
     owed_chores_ = 0;
     return 0;
   }
@@ -200,6 +217,7 @@ size_t executor::do_chores(execution_context context, size_t budget) {
 std::string executor::seal(uint64_t index) {
   retries_.close_entry(index, now_ms());
   splits_.close_entry();
+  evictor_.close_entry();
   return rows_.seal(index);
 }
 

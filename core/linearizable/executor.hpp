@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/linearizable/eviction/evictor.hpp"
 #include "covey/core/linearizable/operation_runner.hpp"
 #include "covey/core/linearizable/retry_memory.hpp"
 #include "covey/core/linearizable/row_sweeper.hpp"
@@ -34,7 +35,8 @@ public:
                                  execution_context context);
   bool has_chores(uint64_t date_ms, bool may_expire,
                   const feed_settings& feed = {},
-                  const split_settings& split = {}) const;
+                  const split_settings& split = {},
+                  const eviction_settings& eviction = {}) const;
   /// Deletes up to about `budget` expired or unreachable rows, and one more for
   /// each row of the open entry, so that deletion keeps up with any writes.
   /// Returns how many it deleted. Call it once for each entry.
@@ -42,7 +44,10 @@ public:
   /// A large entry's chores are spread over several. No batch may run until
   /// they are done.
   bool owes_chores() const {
-    return owed_chores_ > 0;
+    return owed_chores_ > 0 || (evictor_.is_behind() && splits_.may_sweep());
+  }
+  uint64_t take_evictions() {
+    return evictor_.take_count();
   }
 
   bool is_entry_full() const {
@@ -86,6 +91,11 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
+  /// All chores but eviction.
+  size_t delete_rows(const execution_context& context, size_t budget);
+  bool has_rows_to_delete(uint64_t date_ms, bool may_expire,
+                          const feed_settings& feed,
+                          const split_settings& split) const;
   /// A step of a transaction, a split or a merge.
   operation_result run_step(operation x, execution_context& context);
   /// Returns false if the operation was postponed.
@@ -96,6 +106,7 @@ private:
   leader_rows rows_;
   retry_memory retries_;
   row_sweeper sweeper_;
+  evictor evictor_{rows_, sweeper_};
   partition_splits splits_;
   participant transactions_;
   operation_runner runner_;

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/leader_rows.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/linearizable/eviction/data_size.hpp"
 #include "covey/core/linearizable/feed/feed_recorder.hpp"
 
 #include <utility>
@@ -44,9 +45,17 @@ void leader_rows::mark_open(row x) {
     add_to_batch(open_, x);
 }
 
-void leader_rows::put(std::string_view key, std::optional<std::string> value) {
+inline void
+leader_rows::before_change(std::string_view key,
+                           const std::optional<std::string>& value) const {
   if (observer_)
     observer_(key, value);
+  if (notes_.size != nullptr)
+    notes_.size->note(key, value);
+}
+
+void leader_rows::put(std::string_view key, std::optional<std::string> value) {
+  before_change(key, value);
   auto x = overlay_.find_or_add(key).first;
   x->second.value = std::move(value);
   mark_open(x);
@@ -101,8 +110,7 @@ void leader_rows::keep(database& db) {
   totals_ = db.totals();
   totals_changed_ = true;
   while (!changes.empty()) {
-    if (observer_)
-      observer_(changes.begin()->first, changes.begin()->second.value);
+    before_change(changes.begin()->first, changes.begin()->second.value);
     auto moved = overlay_.changes().insert(changes.extract(changes.begin()));
     if (!moved.inserted) {
       moved.position->second.value.swap(moved.node.mapped().value);

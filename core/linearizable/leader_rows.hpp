@@ -103,6 +103,8 @@ private:
   void keep(database& db);
   /// The open entry may grow to `limit` bytes.
   void preserve_for_pins(database& db, size_t limit);
+  void before_change(std::string_view key,
+                     const std::optional<std::string>& value) const;
   void mark_open(row x);
   void note_garbage(std::string_view prefix);
 

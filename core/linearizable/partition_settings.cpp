@@ -14,6 +14,35 @@ constexpr unsigned settings_flag_merge = 1;
 constexpr unsigned settings_flag_ordered = 2;
 // In the byte whose lowest bit means read-only.
 constexpr unsigned settings_flag_standby = 2;
+constexpr unsigned settings_flag_evicts = 4;
+
+/// Each partition gets the share of its slots.
+eviction_settings eviction_of(const keyspace& ks, uint32_t partition) {
+  // The keyspace stays just below its quota, so that it is not reported as
+  // full.
+  constexpr uint64_t usable_bytes_per_mb = (1 << 20) * 98 / 100;
+  constexpr uint64_t tracked_keys_per_mb = 16 << 10;
+  constexpr uint64_t max_tracked_keys = 4 << 20;
+  constexpr uint64_t min_tracked_keys = 256;
+  if (!ks.evicts() || ks.standby != 0)
+    return {};
+  auto range = range_of_partition(ks, partition);
+  uint64_t slots = range.empty() ? 0 : range.end - range.first;
+  auto tracked
+    = std::min(ks.quota.max_mb * tracked_keys_per_mb, max_tracked_keys);
+  auto is_paused = ks.read_only || slots == 0;
+  // A merge adds the keys before it adds their slots.
+  if (const auto& x = ks.layout.merge;
+      x && x->target == partition && !x->retired) {
+    auto added = range_of_partition(ks, x->source);
+    slots += added.end - added.first;
+  }
+  return {ks.eviction,
+          is_paused
+            ? UINT64_MAX
+            : ks.quota.max_mb * usable_bytes_per_mb / slot_count * slots,
+          std::max(tracked * slots / slot_count, min_tracked_keys)};
+}
 
 } // namespace
 
@@ -22,6 +51,7 @@ partition_settings settings_of(const keyspace& ks, uint32_t partition,
   partition_settings result{epoch, ks.is_closing(), ks.read_only,
                             ks.default_ttl_s, ks.feed};
   result.standby = ks.standby;
+  result.eviction = eviction_of(ks, partition);
   result.feed.max_mb = feed_limit_mb(ks);
   if (!ks.layout.may_split)
     return result;
@@ -51,10 +81,16 @@ std::string effects_of(const partition_settings& x) {
   auto row = encode_logged_epoch(x.epoch);
   byte_writer out{row};
   out.u8(x.is_closed ? 1 : 0);
-  out.u8(static_cast<uint8_t>((x.is_read_only ? 1 : 0)
-                              | (x.standby != 0 ? settings_flag_standby : 0)));
+  out.u8(static_cast<uint8_t>(
+    (x.is_read_only ? 1 : 0) | (x.standby != 0 ? settings_flag_standby : 0)
+    | (x.eviction.is_on() ? settings_flag_evicts : 0)));
   if (x.standby != 0)
     out.u32(x.standby);
+  if (x.eviction.is_on()) {
+    out.u8(static_cast<uint8_t>(x.eviction.policy));
+    out.varint(x.eviction.max_bytes);
+    out.varint(x.eviction.tracked_keys);
+  }
   out.varint(x.default_ttl_s);
   if (x.feed.is_on() || x.split.may_split)
     write_feed_settings(out, x.feed);
@@ -90,6 +126,9 @@ partition_settings decode_settings(std::string_view row) {
   result.is_read_only = (access & 1U) != 0;
   if ((access & settings_flag_standby) != 0)
     result.standby = in.u32();
+  if ((access & settings_flag_evicts) != 0)
+    result.eviction
+      = {static_cast<eviction_policy>(in.u8()), in.varint(), in.varint()};
   result.default_ttl_s = in.varint();
   if (in.remaining() > 0)
     result.feed = read_feed_settings(in);

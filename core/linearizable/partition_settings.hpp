@@ -20,6 +20,7 @@ struct partition_settings {
   feed_settings feed{};
   split_settings split{};
   uint32_t standby = 0;
+  eviction_settings eviction{};
 };
 
 partition_settings settings_of(const keyspace& ks, uint32_t partition,
@@ -29,7 +30,7 @@ partition_settings settings_of(const keyspace& ks, uint32_t partition,
 std::string effects_of(const partition_settings& x);
 /// Such an entry has no other effects, and at most this size.
 inline constexpr size_t max_settings_effects_bytes
-  = 116 + 3 * max_boundary_bytes;
+  = 137 + 3 * max_boundary_bytes;
 
 partition_settings decode_settings(std::string_view row);
 /// A missing or damaged row gives the defaults, which any epoch replaces.

@@ -12,6 +12,14 @@ constexpr size_t max_listed_prefixes = 1000;
 
 } // namespace
 
+execution_context context_for_chores(execution_context x) {
+  // Keys that a node with a higher limit has stored must be deleted, too.
+  x.limits.key_bytes = SIZE_MAX;
+  x.meter = nullptr;
+  x.obeys_locks = false;
+  return x;
+}
+
 bool row_sweeper::has_garbage() const {
   return rows_.notes().has_garbage || !rows_.new_garbage().empty()
          || !list_cursor_.empty() || !listed_.empty() || !prefix_.empty();
@@ -62,7 +70,8 @@ void row_sweeper::read_list() {
     rows_.notes().has_garbage = false;
     list_cursor_ = list;
   }
-  if (!rows_.pins().empty())
+  has_skipped_ = !rows_.pins().empty();
+  if (has_skipped_)
     list_cursor_ = std::max(list_cursor_, list + std::string{row_key::undo});
   rows_.reader().scan(std::exchange(list_cursor_, {}), prefix_end(list),
                       [&](std::string_view key, std::string_view) {
@@ -83,6 +92,7 @@ void row_sweeper::take_prefix() {
   // A pin may still read the data that became garbage after it was taken. Its
   // release starts another pass over the list.
   auto is_pinned = !rows_.pins().empty() && next.rfind(row_key::undo, 0) != 0;
+  has_skipped_ = has_skipped_ || is_pinned;
   if (!is_pinned && rows_.reader().get(std::string{row_key::garbage} + next))
     prefix_ = cursor_ = std::move(next);
 }
@@ -112,12 +122,7 @@ size_t row_sweeper::collect(size_t budget) {
 size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
   size_t count = 0;
   if (context.may_expire && rows_.notes().next_expiry_ms <= context.now_ms) {
-    // Keys that a node with a higher limit has stored must expire, too.
-    auto unlimited = context;
-    unlimited.limits.key_bytes = SIZE_MAX;
-    unlimited.meter = nullptr;
-    unlimited.obeys_locks = false;
-    rows_.atomically(unlimited, [&](database& db) {
+    rows_.atomically(context_for_chores(context), [&](database& db) {
       count = expire(db, budget);
     });
   }

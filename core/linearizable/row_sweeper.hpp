@@ -6,6 +6,9 @@
 
 namespace covey::core {
 
+/// For deletions that no client has asked for. The caller checks for locks.
+execution_context context_for_chores(execution_context x);
+
 /// DEL and FLUSHDB only list a prefix as garbage, so that they take constant
 /// time. The leader deletes the rows later, in small entries.
 class row_sweeper {
@@ -16,15 +19,22 @@ public:
   bool has_work(uint64_t now_ms, bool may_expire) const;
   /// Deletes up to about `budget` rows, and returns how many.
   size_t sweep(const execution_context& context, size_t budget);
+  /// Whether `collect` has work.
+  bool has_garbage() const;
+  /// Some garbage has to stay until a backup releases its pin.
+  bool has_pinned_garbage() const {
+    return has_skipped_ && !rows_.pins().empty();
+  }
+  /// As `sweep`, but only for one prefix of garbage.
+  size_t collect(size_t budget);
 
 private:
   size_t expire(database& db, size_t budget);
-  bool has_garbage() const;
+
   /// Reads the next part of the stored garbage list.
   void read_list();
   /// Sets `prefix_`, unless the next candidate must be skipped.
   void take_prefix();
-  size_t collect(size_t budget);
 
   leader_rows& rows_;
   /// A scan passes the rows that were deleted recently, so the list is read in
@@ -35,6 +45,7 @@ private:
   /// The garbage prefix in progress, and its first row that is not deleted.
   std::string prefix_;
   std::string cursor_;
+  bool has_skipped_ = false;
 };
 
 } // namespace covey::core

@@ -54,6 +54,8 @@ std::string default_label(const key_change& x) {
       return "gdel";
     case change_action::expired:
       return "xexpired";
+    case change_action::evicted:
+      return "eevicted";
     case change_action::unknown:
       return no_event;
     default:

@@ -19,8 +19,8 @@ object_reply_without_key(const std::vector<std::string>& line) {
   for (const auto* text :
        {"OBJECT <subcommand> [<key>]. Subcommands are:", "ENCODING <key>",
         "    Return the encoding that Redis would use for the value.",
-        "FREQ <key>", "    Return an error, because covey never evicts keys.",
-        "IDLETIME <key>", "    Return 0, because accesses are not tracked.",
+        "FREQ <key>", "    Return an error, because uses are not reported.",
+        "IDLETIME <key>", "    Return 0, because uses are not reported.",
         "REFCOUNT <key>", "    Return 1.", "HELP", "    Print this help."})
     result.items.push_back(reply::status(text));
   return result;

@@ -53,6 +53,8 @@ void port_statistics::add(const port_statistics& other) {
   rejected_connections += other.rejected_connections;
   bytes_in += other.bytes_in;
   bytes_out += other.bytes_out;
+  hits += other.hits;
+  misses += other.misses;
   calls_per_s_ += other.calls_per_s_;
   for (const auto& [name, x] : other.commands_) {
     auto& to = commands_[name];
@@ -88,6 +90,8 @@ std::string port_statistics::totals() const {
          + info_line("total_net_input_bytes", bytes_in)
          + info_line("total_net_output_bytes", bytes_out)
          + info_line("rejected_connections", rejected_connections)
+         + info_line("keyspace_hits", hits)
+         + info_line("keyspace_misses", misses)
          + info_line("total_error_replies", total_errors_);
 }
 

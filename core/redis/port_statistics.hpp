@@ -43,6 +43,8 @@ public:
   uint64_t rejected_connections = 0;
   uint64_t bytes_in = 0;
   uint64_t bytes_out = 0;
+  uint64_t hits = 0;
+  uint64_t misses = 0;
 
 private:
   uint64_t total_calls() const;

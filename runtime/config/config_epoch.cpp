@@ -90,6 +90,9 @@ private:
       problem("redis.databases is empty; list at least one keyspace");
     for (const auto& name : x.databases)
       check_name("redis.databases", name);
+    if (x.sentinel_port != 0 && (x.port == 0 || x.port == x.sentinel_port))
+      problem("redis.sentinel-port needs a redis.port with a different number; "
+              "set both");
     if (x.port != 0
         && (x.port == config_.node.port || x.port == config_.http.port))
       problem("redis.port = " + std::to_string(x.port)

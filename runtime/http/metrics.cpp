@@ -54,6 +54,8 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_bytes", "gauge", "keyspace", "Its size quota, or 0."},
   {"keyspace_quota_requests_per_second", "gauge", "keyspace",
    "Its rate quota, or 0."},
+  {"keyspace_evicts", "gauge", "keyspace",
+   "1 if it evicts keys at its size quota."},
   {"keyspace_quota_rejections_total", "counter", "keyspace,quota",
    "Requests that this node has refused or delayed for the `size` or `rate` "
    "quota."},
@@ -241,8 +243,13 @@ void add_usage(const std::string& prefix, const std::string& labels,
 }
 
 void add_keyspaces(const wire::StatusReply& status, exposition& out) {
-  for (const auto& x : status.keyspaces())
+  for (const auto& x : status.keyspaces()) {
     add_usage("keyspace_", label("keyspace", x.name()), x, out);
+    auto evicts
+      = x.has_eviction() && x.eviction() != core::eviction_policy_names.front();
+    out.add(derived_metric("keyspace_evicts"), label("keyspace", x.name()),
+            evicts ? "1" : "0");
+  }
   for (const auto& x : status.tables())
     add_usage("table_",
               label("keyspace", x.keyspace()) + ',' + label("table", x.name()),

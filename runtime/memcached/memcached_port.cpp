@@ -4,12 +4,14 @@
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/port_opening.hpp"
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 namespace covey::runtime {
 
 namespace {
 
+using memcached::protocol::port_counters;
 using memcached::protocol::statistics;
 
 struct memcached_limits {
@@ -36,6 +38,11 @@ std::optional<statistics> memcached_statistics(std::string_view group,
     return statistics{};
   if (!group.empty())
     return std::nullopt;
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  auto seconds = [](const timeval& x) {
+    return fmt::format("{}.{:06}", x.tv_sec, x.tv_usec);
+  };
   return statistics{
     {"pid", to_string(::getpid())},
     {"uptime", to_string((uptime_us() - limits.started_us) / 1'000'000)},
@@ -44,11 +51,9 @@ std::optional<statistics> memcached_statistics(std::string_view group,
     {"pointer_size", to_string(8 * sizeof(void*))},
     {"max_connections", to_string(limits.clients)},
     {"curr_connections", total(&node_counters::memcached_clients)},
-    {"cmd_get", to_string(node.worker.total(&node_counters::cache_hits)
-                          + node.worker.total(&node_counters::cache_misses))},
-    {"cmd_set", total(&node_counters::puts)},
-    {"get_hits", total(&node_counters::cache_hits)},
-    {"get_misses", total(&node_counters::cache_misses)},
+    {"accepting_conns", "1"},
+    {"rusage_user", seconds(usage.ru_utime)},
+    {"rusage_system", seconds(usage.ru_stime)},
     {"limit_maxbytes", total(&node_counters::cache_limit_bytes)},
     {"threads", to_string(node.worker.count())},
     {"bytes", total(&node_counters::cache_item_bytes)},
@@ -64,8 +69,6 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   auto out = open_basic_port("memcached", config, at, error);
   if (!out)
     return nullptr;
-  out->cache_timeout_us
-    = static_cast<uint64_t>(at.cache_timeout.count()) * 1000;
   out->rejection = "ERROR Too many open connections\r\n";
   out->connections = &node_counters::memcached_clients;
   constexpr auto overhead = memcached::protocol::envelope_bytes;
@@ -74,18 +77,24 @@ open_memcached_port(const node_config& config, storage::failure& error) {
                             - overhead,
                           uptime_us()};
   out->keyspace = &core::port_keyspaces::memcached;
-  out->start_protocol = [limits](port_host&, const std::string& keyspace,
-                                 const node_context& worker,
-                                 request_latencies&) {
-    auto report = [&worker, limits](std::string_view group) {
-      return memcached_statistics(group, worker, limits);
-    };
-    memcached::session_config session{keyspace, limits.value_bytes, report};
-    return basic_protocol{[session](session_start start) {
-      return std::make_shared<memcached::memcached_session>(std::move(start),
-                                                            session);
-    }};
-  };
+  auto counters = std::make_shared<std::vector<port_counters>>(
+    std::max<size_t>(config.runtime.workers, 1));
+  out->start_protocol
+    = [limits, counters](port_host&, const std::string& keyspace,
+                         const node_context& worker, request_latencies&) {
+        auto report = [&worker, limits, counters](std::string_view group) {
+          auto lines = memcached_statistics(group, worker, limits);
+          if (lines && group.empty())
+            port_counters::report(*counters, *lines);
+          return lines;
+        };
+        memcached::session_config session{keyspace, limits.value_bytes, report,
+                                          &counters->at(worker.worker.index)};
+        return basic_protocol{[session](session_start start) {
+          return std::make_shared<memcached::memcached_session>(
+            std::move(start), session);
+        }};
+      };
   return out;
 }
 

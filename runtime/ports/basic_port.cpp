@@ -67,8 +67,13 @@ void basic_port_state::after(uint64_t delay_ms, std::function<void()> f) {
 void basic_port_state::ask(client_op&& op, answer_to done) {
   // A client that times out sends the command again, and then later ones. The
   // first attempt must not run after those.
-  if (cache_->view().find(op.keyspace) != nullptr)
-    op.deadline_us = with_.node->wall_us() + config_->cache_timeout_us;
+  if (cache_->view().find(op.keyspace) != nullptr) {
+    constexpr uint64_t max_overload_delay_us = 10'000'000;
+    auto timeout_at_us = with_.node->wall_us() + cache_->settings().timeout_us;
+    op.deadline_us = timeout_at_us + max_overload_delay_us;
+    if (auto* write = op.find<client_write>())
+      write->begin_by_us = timeout_at_us;
+  }
   broker_->ask(std::move(op), std::move(done));
 }
 
@@ -95,12 +100,13 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
                                         bool writes,
                                         const item_visitor& visit) {
   const auto* ks = cache_->view().find(keyspace);
-  if (ks == nullptr || (writes && ks->settings->read_only))
+  if (ks == nullptr
+      || (writes && (ks->settings->read_only || cache_->has_just_resumed())))
     return false;
   auto slot = core::slot_of(key, ks->settings->hash_tags);
   if (cache_->state_of(*ks, slot) != cache_access::slot_state::ready)
     return false;
-  cache_->visit(*ks, slot, key, visit);
+  cache_->visit(*ks, slot, key, {core::source_of(with_.node->self)}, visit);
   auto& worker = with_.node->worker;
   ++(writes ? worker.counters.puts : worker.counters.gets);
   ended_request ended{writes ? client_verb::put : client_verb::get};

@@ -40,8 +40,6 @@ struct basic_port_config : port_config {
   /// Gets the number of connections.
   worker_state::counter connections = nullptr;
   worker_latencies latencies;
-  /// A request for a cache does not take effect later than this.
-  uint64_t cache_timeout_us = 0;
 };
 
 /// What one worker's actor works with.

@@ -22,11 +22,12 @@ port_acceptor::port_acceptor(worker_actors brokers, const port_config& config,
               }}),
     last_id_(uint64_t{node->self} << 40) {}
 
-void port_acceptor::accept(int socket) {
+void port_acceptor::accept(int socket, bool is_on_second_socket) {
   auto chosen = balance_.assign();
   accepted_client x;
   x.socket = std::make_shared<caf::detail::socket_guard>(socket);
   x.id = ++last_id_;
+  x.is_on_second_socket = is_on_second_socket;
   if (*clients_ < max_with_extras_) {
     x.is_extra = ++*clients_ > max_clients_;
     x.admission

@@ -179,16 +179,22 @@ network::middleman_config port_broker::connection_settings() {
 
 void port_broker::listen(const worker_actors& brokers) {
   auto settings = connection_settings();
-  settings.hand_off = [to = std::make_shared<port_acceptor>(
-                         brokers, config_, worker_.node)](int socket) {
-    to->accept(socket);
-  };
-  if (auto doorman = network::make_shared_doorman(socket_loop(loop_),
-                                                  config_.socket, settings))
+  auto acceptor
+    = std::make_shared<port_acceptor>(brokers, config_, worker_.node);
+  for (auto listener : {config_.socket, config_.second_socket}) {
+    if (listener < 0)
+      continue;
+    settings.hand_off
+      = [acceptor, is_second = listener != config_.socket](int socket) {
+          acceptor->accept(socket, is_second);
+        };
+    auto doorman
+      = network::make_shared_doorman(socket_loop(loop_), listener, settings);
+    if (!doorman)
+      return self_.quit(caf::make_error(
+        caf::sec::cannot_open_port, "too many open files; raise ulimit -n"));
     self_.add_doorman(std::move(doorman));
-  else
-    self_.quit(caf::make_error(caf::sec::cannot_open_port,
-                               "too many open files; raise ulimit -n"));
+  }
 }
 
 void port_broker::welcome(accepted_client accepted) {
@@ -210,10 +216,11 @@ void port_broker::welcome(accepted_client accepted) {
   auto x = socket->hdl();
   self_.add_scribe(socket);
   self_.configure_read(x, caf::io::receive_policy::at_most(max_read_bytes));
-  auto session = accepted.admission ? protocol_.open_session(
-                   {accepted.id, connections_.address_of(x), accepted.is_extra,
-                    connections_.output_handler(x)})
-                                    : nullptr;
+  auto session
+    = accepted.admission ? protocol_.open_session(
+        {accepted.id, connections_.address_of(x), accepted.is_extra,
+         connections_.output_handler(x), accepted.is_on_second_socket})
+                         : nullptr;
   if (session)
     return connections_.add(std::move(socket), descriptor, std::move(session),
                             std::move(accepted.admission));

@@ -26,6 +26,9 @@ struct port_config {
   /// its backlog during a restart.
   int socket = -1;
   std::optional<caf::detail::socket_guard> socket_owner;
+  /// Another listening socket, whose clients share the limits; or -1.
+  int second_socket = -1;
+  std::optional<caf::detail::socket_guard> second_socket_owner;
   /// Null: plain connections.
   network::tls_context_ptr tls;
   /// limits.client-answer-mb.
@@ -51,6 +54,7 @@ struct new_client {
   bool is_extra = false;
   /// For `port_session::services`.
   std::function<void()> on_output;
+  bool is_on_second_socket = false;
 };
 
 /// One worker's part of a port. Only that worker's thread calls it.

@@ -10,7 +10,8 @@
 namespace covey::runtime {
 
 /// By section.
-std::map<std::string, std::string> process_figures(const node_context& node,
-                                                   uint64_t uptime_s);
+std::map<std::string, std::string>
+process_figures(const node_context& node, uint64_t uptime_s,
+                std::optional<uint64_t> used_bytes);
 
 } // namespace covey::runtime

@@ -99,6 +99,7 @@ std::shared_ptr<port_session>
 redis_gateway_state::open_session(new_client accepted) {
   redis::redis_client client;
   client.id = accepted.id;
+  client.is_on_sentinel_port = accepted.is_on_second_socket;
   client.address = std::move(accepted.address);
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;

@@ -1,5 +1,6 @@
 #include "covey/runtime/redis/redis_node.hpp"
 
+#include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/core/redis/port_statistics.hpp"
 #include "covey/runtime/redis/process_figures.hpp"
 
@@ -65,9 +66,17 @@ std::string redis_node::redis_address(core::member_index m) const {
   return announced ? *announced : view().at(m).host;
 }
 
-std::map<std::string, std::string> redis_node::figures() const {
-  auto result
-    = process_figures(*node_, (now_us() - config_->started_us) / 1'000'000);
+std::map<std::string, std::string> redis_node::figures(size_t database) const {
+  // Tools compare used_memory with maxmemory, so both must count the same
+  // bytes.
+  std::optional<uint64_t> used;
+  const auto* ks = view_->find_keyspace(keyspace_id_of(database));
+  if (ks != nullptr && ks->is_cache())
+    used = node_->cluster.meters.of(ks->id).local.lock()->bytes;
+  else if (ks != nullptr && ks->evicts())
+    used = node_->cluster.meters.of(ks->id).total_bytes;
+  auto result = process_figures(
+    *node_, (now_us() - config_->started_us) / 1'000'000, used);
   result["Clients"] += core::info_line("maxclients", config_->max_clients);
   return result;
 }

@@ -80,7 +80,7 @@ public:
   size_t max_key_bytes() const override {
     return config_->max_key_bytes;
   }
-  std::map<std::string, std::string> figures() const override;
+  std::map<std::string, std::string> figures(size_t database) const override;
   std::map<std::string, std::string> settings() const override;
 
 protected:

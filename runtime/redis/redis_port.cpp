@@ -17,6 +17,16 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
     error = out->users.read(at.users_file);
   if (!error.text.empty() || !open_port_socket(config, at, *out, error))
     return nullptr;
+  if (at.sentinel_port != 0) {
+    auto socket = caf::io::network::new_tcp_acceptor_impl(
+      at.sentinel_port, listen_host(config.node, at).c_str(), true);
+    if (!socket) {
+      error = why_no_sentinel_port(config);
+      return nullptr;
+    }
+    out->second_socket = *socket;
+    out->second_socket_owner.emplace(*socket);
+  }
   out->protocol = "redis";
   out->max_key_bytes = config.limits.key_bytes;
   out->takes_extra_clients = true;

@@ -77,6 +77,12 @@ storage::failure why_not_listening(const node_section& node,
                        "dynamodb.port");
 }
 
+storage::failure why_no_sentinel_port(const node_config& config) {
+  return diagnose_port(listen_host(config.node, config.redis),
+                       config.redis.sentinel_port, "redis.listen-address",
+                       "redis.sentinel-port");
+}
+
 bool can_open_ports(const node_config& config, storage::failure& error) {
   const auto& node = config.node;
   if (!network::can_listen(listen_host(node), node.port)) {
@@ -91,6 +97,12 @@ bool can_open_ports(const node_config& config, storage::failure& error) {
       error = why_not_listening(node, section);
     return is_free;
   };
+  if (auto port = config.redis.sentinel_port;
+      port != 0
+      && !network::can_listen(listen_host(node, config.redis), port)) {
+    error = why_no_sentinel_port(config);
+    return false;
+  }
   return can_open(config.redis) && can_open(config.memcached)
          && can_open(config.dynamodb);
 }

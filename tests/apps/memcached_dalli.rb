@@ -1,4 +1,6 @@
-# Dalli: see tests/process/memcached/memcached_clients_test.py.
+# Dalli, and Rails's cache on it: see tests/harness/cache_apps.py.
+require "active_support"
+require "active_support/cache"
 require "dalli"
 
 def expect(actual, wanted)
@@ -16,11 +18,15 @@ client.cas("r1") { |old| old.merge(seen: true) }
 expect(client.gat("r1", 50), { number: 1, seen: true })
 expect([client.add("r1", 1), client.delete("r1"), client.get("r1")], [false, true, nil])
 
+cache = ActiveSupport::Cache.lookup_store(:mem_cache_store, *ARGV)
+# Rails reports a failure as a miss, and only logs it.
+cache.logger = Logger.new(errors = StringIO.new, level: Logger::ERROR)
 $stdout.sync = true
 $stdin.each_line do |line|
   key, value = line.split
-  client.set(key, value) if value
-  puts client.get(key) || "missing"
+  errors.string = +""
+  (value == "-" ? cache.delete(key) : cache.write(key, value)) if value
+  puts cache.read(key) || (errors.string.empty? ? "missing" : "failed")
 rescue Dalli::DalliError => e
   puts "failed #{e.message}"
 end

@@ -1,4 +1,4 @@
-"""pymemcache, pylibmc and Django's cache: see tests/process/memcached/memcached_clients_test.py."""
+"""pymemcache, pylibmc and Django's cache: see tests/harness/cache_apps.py."""
 
 import sys
 from typing import Any
@@ -75,7 +75,9 @@ def main() -> None:
     for line in sys.stdin:
         key, *value = line.split()
         try:
-            if value:
+            if value == ["-"]:
+                client.delete(key)
+            elif value:
                 client.set(key, value[0].encode())
             print((client.get(key) or b"missing").decode(), flush=True)
         except Exception as error:

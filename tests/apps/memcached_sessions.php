@@ -1,5 +1,5 @@
 <?php
-// PHP's sessions: see tests/process/memcached/memcached_clients_test.py. Each key is a session ID.
+// PHP's sessions: see tests/harness/cache_apps.py. Each key is a session ID.
 ini_set("session.save_handler", "memcached");
 ini_set("session.save_path", implode(",", array_slice($argv, 1)));
 // A command-line program has no cookies and headers.
@@ -11,6 +11,10 @@ function request(string $id, ?string $value): string
     session_id($id);
     if (!@session_start()) {
         return "failed to start the session";
+    }
+    if ($value === "-") {
+        @session_destroy();
+        return "missing";
     }
     if ($value !== null) {
         $_SESSION["value"] = $value;

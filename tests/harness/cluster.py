@@ -167,8 +167,13 @@ class Cluster:
     def sees_all(self, node):
         if node.ended_by_itself():
             raise AssertionError(f"{node.name} ended by itself: {node.log_text()}")
-        up = self.members_up(node.name)
-        return up is not None and all(x.name in up for x in self if x.process)
+        if (status := self.status(node.name)) is None:
+            return False
+        up = {x["name"] for x in status["members"] if x["up"]}
+        # The cache slots of a node return to it a moment after its start.
+        suspended = status.get("statistics", {}).get("cache.suspended_members", 0)
+        down = len(status["members"]) - len(up)
+        return all(x.name in up for x in self if x.process) and (suspended == 0 or down > 0)
 
     def status(self, name):
         """What `covey status` of a node tells; nothing if it does not answer."""

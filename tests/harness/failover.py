@@ -30,6 +30,17 @@ WRITERS = {
 QUEUES = {"sidekiq": "sidekiq_app.rb", "bullmq": "bullmq.js"}
 
 
+@contextlib.contextmanager
+def running_haproxy(settings: dict[str, str]) -> Iterator[None]:
+    command = ["setpriv", "--pdeathsig", "KILL", HAPROXY, "-db", "-q", "-f"]
+    config = str(ROOT / "configs/haproxy.cfg")
+    with subprocess.Popen([*command, config], env=os.environ | settings) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
 class FailoverCluster(Cluster):
     """One linearizable database. Clients can still reach a node that is cut off."""
 
@@ -88,22 +99,15 @@ class FailoverCluster(Cluster):
         for i, node in enumerate(nodes, 1):
             settings[f"COVEY_REDIS_{i}"] = f"127.0.0.1:{self.ports[node.name]}"
             settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
-        command = [HAPROXY, "-db", "-q", "-f", str(ROOT / "configs/haproxy.cfg")]
-        process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", *command], env=os.environ | settings
-        )
 
         def forwards() -> bool:
             with contextlib.suppress(OSError), Connection(port) as connection:
                 return bool(connection.run(["PING"]))
             return False
 
-        try:
+        with running_haproxy(settings):
             wait_until(forwards, WAIT_SECONDS, "HAProxy forwards a request")
             yield port
-        finally:
-            process.kill()
-            process.wait()
 
     def close(self) -> None:
         try:

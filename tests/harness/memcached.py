@@ -105,13 +105,15 @@ class Connection:
             return b""
 
 
+def reference_command(port: int) -> list[str]:
+    return ["memcached", "-l", "127.0.0.1", "-p", str(port), "-U", "0", "-u", getpass.getuser()]
+
+
 @contextlib.contextmanager
 def reference_server(*options: str) -> Iterator[int]:
     """The port of Debian's memcached."""
     port = PORT_POOL.take()
-    where = ["-l", "127.0.0.1", "-p", str(port), "-U", "0", "-u", getpass.getuser()]
-
-    with subprocess.Popen(["memcached", *where, *options]) as server:
+    with subprocess.Popen([*reference_command(port), *options]) as server:
         try:
             wait_until(lambda: is_listening(port), WAIT_SECONDS, "memcached listens")
             yield port

@@ -2,8 +2,8 @@
 """Checks that a cache on real nodes never returns a replaced value while faults are injected.
 
 A client of each node sets, deletes and gets a few keys through the Memcached port. Besides the
-faults of histories.py, a node is removed while it is cut off from the others, but not from its
-clients.
+faults of histories.py, a node is cut off from the others, but not from its clients: once until its
+slots have moved away, and once while it is removed.
 
 COVEY_BIN is the folder of the programs. Exit code 0: no stale value, and enough hits.
 """
@@ -23,6 +23,7 @@ from typing import Any
 
 from nemesis import FAULTS, changes_finish, inject
 from testbed import DATABASES, UNSHARE, IsolatedNode, Testbed, can_isolate
+from tests.harness.cluster import wait_until
 
 KEYS = [f"key{i}" for i in range(24)]
 MIN_HITS = 100
@@ -113,6 +114,27 @@ class Load:
                 await asyncio.sleep(0.1)
 
 
+async def fail_over_and_return(cluster: Testbed) -> None:
+    node, *others = cluster.members
+
+    async def wait_for_suspended(count: int) -> None:
+        def has_count() -> bool:
+            status = cluster.status(others[0].name)
+            return bool(status) and status["statistics"]["cache.suspended_members"] == count
+
+        await asyncio.to_thread(wait_until, has_count, REMOVAL_SECONDS, f"{count} are suspended")
+
+    await wait_for_suspended(0)
+    links = [link for other in others for link in ((node, other), (other, node))]
+    for x, y in links:
+        x.block(y)
+    await wait_for_suspended(1)
+    await asyncio.sleep(4)
+    for x, y in links:
+        x.unblock(y)
+    await wait_for_suspended(0)
+
+
 async def remove_while_cut_off(cluster: Testbed) -> None:
     """A new node joins first, so that enough members remain."""
     node: IsolatedNode = cluster.members[-1]
@@ -142,6 +164,8 @@ async def run_faults(cluster: Testbed, faults: list[str], seconds: float) -> boo
     for fault in faults:
         if fault == "remove":
             await remove_while_cut_off(cluster)
+        elif fault == "return":
+            await fail_over_and_return(cluster)
         else:
             await inject(cluster, fault, seconds)
         wanted, deadline = load.hit_count() + MIN_HITS, monotonic() + REMOVAL_SECONDS
@@ -167,10 +191,10 @@ def main() -> int:
     options = parser.parse_args()
     if not options.isolated and can_isolate():  # never touch the machine's own network
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv, "--isolated"])
-    faults = [x for x in FAULTS if x != "skew"] + ["remove"]
+    faults = [x for x in FAULTS if x != "skew"] + ["return", "remove"]
     if not options.isolated:
-        print("cut and remove are left out: they need iproute2 and network namespaces")
-        faults = [x for x in faults if x not in ("cut", "remove")]
+        print("cut, return and remove are left out: they need iproute2 and network namespaces")
+        faults = [x for x in faults if x not in ("cut", "return", "remove")]
     cluster = Testbed(3, options.isolated, DATABASES | {"cache": {"policy": "cache"}})
     try:
         cluster.start()

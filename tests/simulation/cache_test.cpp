@@ -69,10 +69,15 @@ struct world {
     uint64_t first_after_ack = UINT64_MAX;
     /// Of a get: the latest start of a write that was acknowledged before it.
     uint64_t must_follow = 0;
+    host node = 0;
   };
 
   void check(const client_answer& a) {
     auto& x = requests.at(a.id);
+    failures
+      += a.code != errc::none && x.node != reader && a.id >= count_failures_from
+           ? 1
+           : 0;
     if (a.verb == client_verb::put && a.code == errc::none) {
       x.first_after_ack = requests.size();
       latest_write[x.key] = std::max(latest_write[x.key], a.id);
@@ -93,7 +98,7 @@ struct world {
                 ? scope.put(key, std::nullopt)
                 : scope.put(key, std::to_string(requests.size()));
     op.id = requests.size();
-    requests.push_back({key, UINT64_MAX, latest_write[key]});
+    requests.push_back({key, UINT64_MAX, latest_write[key], n});
     caf::anon_send(
       cluster.local_gateway(n),
       client_ops{caf::actor_cast<client_asker_actor>(client), {std::move(op)}});
@@ -116,6 +121,12 @@ struct world {
         net.cut(n, other);
         net.cut(other, n);
       }
+  }
+
+  bool is_suspended(host n) const {
+    return cluster.view_of(0)
+      ->at(static_cast<core::member_index>(n))
+      .is_cache_suspended;
   }
 
   milliseconds up_to(uint64_t ms) {
@@ -145,6 +156,9 @@ struct world {
   std::map<std::string, uint64_t> latest_write;
   uint64_t hits = 0;
   uint64_t stale_hits = 0;
+  /// Of the requests through other nodes than `reader`.
+  uint64_t failures = 0;
+  uint64_t count_failures_from = UINT64_MAX;
 };
 
 } // namespace
@@ -160,6 +174,38 @@ CAF_TEST(a node that is removed while it is cut off serves no replaced value) {
     CAF_CHECK_EQUAL(x.cluster.view_of(0)->caches().front().placements, 1U);
     x.verify();
   }
+}
+
+CAF_TEST(the slots of a failed node are writable within 5 s and return to it) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(3); ++seed) {
+    CAF_MESSAGE("seed " << seed);
+    world x{seed};
+    if (seed % 3 == 0)
+      x.isolate(x.reader);
+    else if (seed % 3 == 1)
+      x.net.freeze(x.reader, milliseconds{7'000});
+    else
+      x.cluster.crash(x.reader);
+    x.run(milliseconds{4'900});
+    CAF_CHECK(x.is_suspended(x.reader));
+    x.count_failures_from = x.requests.size();
+    x.run(milliseconds{1'500});
+    CAF_CHECK_EQUAL(x.failures, 0U);
+    if (seed % 3 == 2)
+      x.cluster.start(x.reader);
+    x.verify();
+    CAF_CHECK(!x.is_suspended(x.reader));
+  }
+}
+
+CAF_TEST(one broken link suspends one of its ends once) {
+  world x{1};
+  x.net.cut(1, x.reader);
+  x.net.cut(x.reader, 1);
+  x.run(milliseconds{10'000});
+  CAF_CHECK_EQUAL(x.cluster.view_of(0)->caches().front().placements, 1U);
+  x.verify();
+  CAF_CHECK(!x.is_suspended(1) && !x.is_suspended(x.reader));
 }
 
 CAF_TEST(a slot that leaves and returns during a fault starts empty) {

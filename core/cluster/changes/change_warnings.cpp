@@ -170,6 +170,11 @@ uint32_t final_feed_limit_mb(keyspace ks) {
 
 void warn_of_quota(const keyspace& from, const keyspace& to,
                    warning_list& out) {
+  if (to.evicts()
+      && (!from.evicts() || from.eviction != to.eviction
+          || to.quota.max_mb < from.quota.max_mb))
+    out.push_back("keys are deleted to keep it within "
+                  + std::to_string(to.quota.max_mb) + " MB");
   if (to.layout.is_ordered && to.quota.max_mb != 0
       && (from.quota.max_mb == 0 || to.quota.max_mb < from.quota.max_mb))
     out.emplace_back("if it has DynamoDB tables, their streams lose unread "

@@ -265,15 +265,22 @@ struct set_balancing {
   mode what = mode::pause;
 };
 
-using epoch_change
-  = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
-                 leave_member, remove_member, replace_member, set_weight,
-                 set_addresses, begin_votes_anew, finish_change, make_way,
-                 cancel_change, force_generation, accept_loss, name_scaler,
-                 pause_scaling, order_scaling, end_scaling, found_keyspace,
-                 replace_voter, access_change, change_members, hold_joins,
-                 start_joins, finish_closing, cancel_closing, begin_split,
-                 end_split, begin_merge, move_partitions, set_balancing>;
+/// Gives the cache slots of some members to the others, or back.
+struct suspend_cache_owners {
+  /// The change is valid only on top of this epoch.
+  epoch_id base;
+  std::vector<member_index> members{};
+  bool is_suspended = true;
+};
+
+using epoch_change = std::variant<
+  add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
+  remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
+  finish_change, make_way, cancel_change, force_generation, accept_loss,
+  name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
+  replace_voter, access_change, change_members, hold_joins, start_joins,
+  finish_closing, cancel_closing, begin_split, end_split, begin_merge,
+  move_partitions, set_balancing, suspend_cache_owners>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

@@ -177,6 +177,9 @@ std::string difference(const epoch& from, const epoch& to) {
     else if (from.members[i].voter != m.voter
              && !std::binary_search(to.lost.begin(), to.lost.end(), m.id))
       add("member " + m.name + " has a new voter ID");
+    else if (from.members[i].is_cache_suspended != m.is_cache_suspended)
+      add("the cache slots of member " + m.name
+          + (m.is_cache_suspended ? " move to the others" : " return to it"));
     else if (from.members[i].weight != m.weight)
       add("member " + m.name + " has weight " + std::to_string(m.weight));
     else if (from.members[i].host != m.host || from.members[i].port != m.port)

@@ -130,7 +130,7 @@ void take_port_from_others(epoch& next, const keyspace& taker) {
 /// The members that own cache slots in `x`, and their weights.
 std::map<uuid, uint32_t> cache_owners(const epoch& x) {
   std::map<uuid, uint32_t> result;
-  for (const auto& m : members_after_change(x))
+  for (const auto& m : cache_members(x))
     if (holds_slots(m))
       result.emplace(m.id, m.weight);
   return result;
@@ -138,9 +138,26 @@ std::map<uuid, uint32_t> cache_owners(const epoch& x) {
 
 } // namespace
 
+std::string change(epoch& next, const suspend_cache_owners& x) {
+  if (next.id != epoch_id{x.base.generation, x.base.number + 1})
+    return "another cluster change was committed first";
+  for (auto m : x.members)
+    next.members.at(m).is_cache_suspended = x.is_suspended;
+  return {};
+}
+
 void count_cache_placement(const epoch& from, epoch& next) {
   if (!has_feature(format_of(from), feature::caches))
     return;
+  auto has_cache = std::any_of(next.keyspaces.begin(), next.keyspaces.end(),
+                               [](const keyspace& k) {
+                                 return k.is_cache() && !k.removed;
+                               });
+  // A generation begins only if all its members are up.
+  for (auto& m : next.members)
+    if (!has_cache || m.state == member_state::removed
+        || next.id.generation != from.id.generation)
+      m.is_cache_suspended = false;
   auto has_other_members = cache_owners(from) != cache_owners(next);
   for (auto& k : next.keyspaces)
     if (const auto* old = from.find_keyspace(k.name);

@@ -15,6 +15,7 @@ std::string change(epoch& next, const alter_keyspace& x);
 std::string change(epoch& next, const empty_keyspace& x);
 std::string change(epoch& next, const finish_closing& x);
 std::string change(epoch& next, const cancel_closing& x);
+std::string change(epoch& next, const suspend_cache_owners& x);
 
 /// False if the keyspace's replication names only other data centres.
 bool may_have_replicas(const keyspace& ks, const std::string& data_centre);
@@ -34,7 +35,8 @@ inline constexpr const char* settings_already_apply
 std::string describe_closing(const keyspace& x);
 
 /// Increments `placements` of each cache keyspace if `next`, which follows
-/// `from`, may give any slot another owner.
+/// `from`, may give any slot another owner. Ends the suspensions that have
+/// lost their purpose.
 void count_cache_placement(const epoch& from, epoch& next);
 
 } // namespace covey::core

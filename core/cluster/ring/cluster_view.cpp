@@ -107,11 +107,12 @@ cluster_view::make_group(const keyspace& ks, const cluster_view* before) const {
 std::shared_ptr<const slot_group>
 cluster_view::make_cache_group(const keyspace& ks,
                                const cluster_view* before) const {
-  if (before != nullptr && same_places(members_after_, before->members_after_))
+  auto members = cache_members(*epoch_);
+  if (before != nullptr && same_places(members, cache_members(before->epoch())))
     for (const auto& known : before->caches_)
       if (known.group == group_of(ks))
         return known.slots;
-  auto owners = std::make_shared<const ring>(members_after_, ks.replication);
+  auto owners = std::make_shared<const ring>(members, ks.replication);
   return std::make_shared<const slot_group>(slot_group{
     owners, owners, owners, std::vector<epoch_id>(slot_count, epoch_->id)});
 }

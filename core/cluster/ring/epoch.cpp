@@ -55,8 +55,10 @@ uint32_t format_of(const epoch& x) {
   }
   for (const auto& c : x.changes)
     uses(feature::replication_changes, c.kind == change_kind::replication);
-  for (const auto& m : x.members)
+  for (const auto& m : x.members) {
     uses(feature::linearizable, m.voter != 0);
+    uses(feature::release_0_5, m.is_cache_suspended);
+  }
   for (const auto& u : x.access.users)
     uses(feature::access_keys, u.has_keys_or_table_grants());
   uses(feature::autoscaling, bool{x.scales.who});
@@ -64,6 +66,18 @@ uint32_t format_of(const epoch& x) {
   uses(feature::batches, uses_batches(x));
   uses(feature::release_0_5, x.pauses_balancing);
   return format_of(newest);
+}
+
+std::vector<member> cache_members(const epoch& x) {
+  auto result = members_after_change(x);
+  auto has_owner
+    = std::any_of(result.begin(), result.end(), [](const member& m) {
+        return holds_slots(m) && !m.is_cache_suspended;
+      });
+  for (auto& m : result)
+    if (has_owner && m.is_cache_suspended)
+      m.state = member_state::removed;
+  return result;
 }
 
 uint32_t keyspace_id(std::string_view name) {

@@ -6,6 +6,7 @@
 #include "covey/core/cluster/access/access_policy.hpp"
 #include "covey/core/cluster/ring/conflict_policy.hpp"
 #include "covey/core/cluster/ring/epoch_id.hpp"
+#include "covey/core/cluster/ring/eviction_policy.hpp"
 #include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/cluster/ring/feed_settings.hpp"
 #include "covey/core/cluster/ring/level.hpp"
@@ -57,6 +58,8 @@ struct member {
   member_state state = member_state::up;
   /// Its Raft voter id, once the one derived from `id` has been replaced.
   uint64_t voter = 0;
+  /// It has failed or stopped, so the others own its cache slots.
+  bool is_cache_suspended = false;
 };
 
 /// Where a member takes connections.
@@ -235,6 +238,9 @@ struct keyspace {
   bool is_mergeable() const {
     return policy == conflict_policy::mergeable;
   }
+  bool evicts() const {
+    return eviction != eviction_policy::noeviction && quota.max_mb != 0;
+  }
   bool is_cache() const {
     return policy == conflict_policy::cache;
   }
@@ -332,6 +338,9 @@ std::vector<member> members_after_change(const epoch& x);
 std::vector<keyspace> keyspaces_after_change(const epoch& x);
 const replication_spec& replication_after_change(const epoch& x,
                                                  const keyspace& ks);
+
+/// `members_after_change`, in which only the owners of cache slots hold slots.
+std::vector<member> cache_members(const epoch& x);
 
 /// The names of those whose replication `c` changes, without removed ones.
 std::vector<std::string> keyspaces_of(const epoch& x, const member_change& c);

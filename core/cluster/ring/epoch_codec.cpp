@@ -47,6 +47,8 @@ constexpr uint8_t flag_options = 16;
 constexpr uint8_t flag_places = 8;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
+/// In a member's state.
+constexpr uint8_t flag_cache_suspended = 64;
 
 void append(byte_writer& out, const uuid& x) {
   out.u64(x.high);
@@ -75,7 +77,8 @@ void append_identity(byte_writer& out, const member& x) {
 
 void append(byte_writer& out, const member& x) {
   append_identity(out, x);
-  out.u8(static_cast<uint8_t>(x.state) | (x.voter != 0 ? flag_voter : 0));
+  out.u8(static_cast<uint8_t>(x.state) | (x.voter != 0 ? flag_voter : 0)
+         | (x.is_cache_suspended ? flag_cache_suspended : 0));
   if (x.voter != 0)
     out.u64(x.voter);
 }
@@ -176,6 +179,8 @@ void append(byte_writer& out, const scaling_duty& x) {
 
 void mix(byte_writer& out, const member& x) {
   append_identity(out, x);
+  if (x.is_cache_suspended)
+    out.u8(flag_cache_suspended);
   if (x.voter != 0)
     out.u64(x.voter);
 }
@@ -271,7 +276,9 @@ bool read(byte_reader& in, member& x) {
   x.data_centre = in.bytes();
   x.weight = in.u32();
   auto state = in.u8();
-  x.state = static_cast<member_state>(state & ~flag_voter);
+  x.state
+    = static_cast<member_state>(state & ~(flag_voter | flag_cache_suspended));
+  x.is_cache_suspended = (state & flag_cache_suspended) != 0;
   if ((state & flag_voter) != 0)
     x.voter = in.u64();
   return in.ok() && is_host(x.host);

@@ -288,6 +288,11 @@ private:
       problem(label + ": a cache of " + std::to_string(x.cache_mb)
               + " MB is not possible; use 1 to "
               + std::to_string(max_cache_mb));
+    if (x.layout.is_ordered && x.eviction != eviction_policy::noeviction)
+      problem(
+        label
+        + ": an ordered keyspace cannot evict keys, because DynamoDB tables "
+          "would lose their definitions; omit the eviction policy");
     if (x.is_cache() && x.quota.max_mb != 0)
       problem(label
               + ": a cache evicts items instead of refusing writes; limit it "

@@ -1,5 +1,7 @@
 #include "covey/core/linearizable/rows/database.hpp"
 
+#include "covey/core/linearizable/eviction/data_size.hpp"
+#include "covey/core/linearizable/eviction/use_table.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 
 #include <utility>
@@ -247,6 +249,14 @@ std::optional<key_head> database::find(std::string_view key) {
 std::optional<key_head> database::find(std::string_view key,
                                        std::string_view& value) {
   auto row = get_row(head_key(key));
+  if (notes_.size != nullptr && context_.eviction.is_on()
+      && status_ == operation_status::ok) {
+    if (layer_.changes().empty() && context_.may_expire)
+      notes_.size->remember(notes_.key_buffer, row);
+    // The time must not be later than the totals that remain if this fails.
+    if (row && context_.obeys_locks && !notes_.is_background)
+      notes_.uses->note(key, {first_counter_, 0, 0, totals_.keys});
+  }
   auto head = row ? decode_head(*row, value) : std::nullopt;
   if (row && !head) {
     fail_damaged();

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/eviction_policy.hpp"
 #include "covey/core/cluster/ring/feed_settings.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
@@ -20,6 +21,9 @@
 #include <atomic>
 
 namespace covey::core {
+
+class data_size;
+class use_table;
 
 /// DO NOT REORDER: the numbers travel and are stored. Any status but `ok` means
 /// that the operation had no effect.
@@ -139,6 +143,7 @@ struct execution_context {
   /// Changes of keys are added to `leader_notes::changes`.
   bool records_changes = false;
   feed_settings feed;
+  eviction_settings eviction;
   operation_limits limits;
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
@@ -180,6 +185,9 @@ struct leader_notes {
   awaited_keys awaited;
   waiter_order waiters;
   key_locks locks;
+  /// Both are null unless the keyspace evicts keys.
+  data_size* size = nullptr;
+  use_table* uses = nullptr;
   /// These belong to the current operation.
   std::vector<contested_take> takes;
   change_list changes;

@@ -19,6 +19,7 @@ struct key_change {
     expired = 3,
     /// Any key of the partition may have changed.
     unknown = 4,
+    evicted = 5,
   };
 
   action what = action::unknown;

@@ -75,13 +75,16 @@ inline constexpr std::string_view range = "n";
 inline constexpr std::string_view size = "z";
 inline constexpr std::string_view intents = "i";
 inline constexpr std::string_view merge = "j";
+inline constexpr std::string_view data_size = "e";
+/// Heads, elements and expiry rows of all generations.
+inline constexpr std::string_view all_data = "d";
 static_assert(
   [] {
     std::array kinds{
-      totals,        sessions,          settings, requests, request_lists,
-      request_clock, request_deadlines, garbage,  pins,     undo,
-      feed_state,    feed_chunks,       range,    size,     intents,
-      merge,         inherited_requests};
+      totals,        sessions,           settings,  requests, request_lists,
+      request_clock, request_deadlines,  garbage,   pins,     undo,
+      feed_state,    feed_chunks,        range,     size,     intents,
+      merge,         inherited_requests, data_size, all_data};
     for (size_t i = 0; i < kinds.size(); ++i)
       for (size_t j = 0; j < i; ++j)
         if (kinds[i] == kinds[j])

@@ -58,6 +58,10 @@ public:
   bool may_sweep() const {
     return range_.may_sweep();
   }
+  /// Some rows belong to keys that a split has given to another partition.
+  bool has_foreign_rows() const {
+    return range_.state().must_trim;
+  }
   bool has_chores(const split_settings& settings) const;
   /// Trims and measures about `budget` rows each, and returns how many.
   size_t do_chores(const execution_context& context, size_t budget);

@@ -209,10 +209,10 @@ function show_changes(cluster) {
   at("changes").parentElement.hidden = !items.length;
 }
 
-function quota_use(used, limit, format) {
+function quota_use(used, limit, format, evicts) {
   if (!limit) return span("soft", "none");
   const share = used / limit;
-  return span("", `${Math.round(100 * share)}% of ${format(limit)}`, meter(share, share >= 1 ? "critical" : share >= 0.8 ? "warning" : "notice"));
+  return span("", `${Math.round(100 * share)}% of ${format(limit)}`, meter(share, share >= 1 ? "critical" : share >= 0.8 && !evicts ? "warning" : "notice"));
 }
 
 // Of keyspaces and tables.
@@ -225,7 +225,7 @@ function usage_columns(keys_heading) {
   return [
     [keys_heading, x => counted(x, count(x.usage.keys)), "number"],
     ["Size", x => counted(x, bytes(x.usage.bytes)), "number"],
-    ["Size quota", x => quota_use(x.usage.bytes, x.quota.max_mb * 2 ** 20, bytes)],
+    ["Size quota", x => quota_use(x.usage.bytes, x.quota.max_mb * 2 ** 20, bytes, (x.eviction ?? "noeviction") !== "noeviction")],
     ["Requests/s", x => count(x.usage.requests_per_second), "number"],
     ["Rate quota", x => quota_use(x.usage.requests_per_second, x.quota.max_rate, n => count(n) + "/s")]];
 }

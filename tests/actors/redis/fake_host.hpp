@@ -167,7 +167,7 @@ public:
   redis::known_scripts& scripts() override {
     return scripts_;
   }
-  std::map<std::string, std::string> figures() const override {
+  std::map<std::string, std::string> figures(size_t) const override {
     return {};
   }
   const core::client_memory& memory() const override {

@@ -102,7 +102,7 @@ struct executor_fixture {
   }
   void finish_chores() {
     while (leader->has_chores(context.now_ms, context.may_expire, context.feed,
-                              context.split)) {
+                              context.split, context.eviction)) {
       leader->do_chores(context, 50);
       commit();
     }

@@ -25,6 +25,26 @@ class CacheTest(MemcachedCase):
             lambda: self.total(cluster, statistic) == value, WAIT_SECONDS, f"{statistic} is {value}"
         )
 
+    def check_listing(self, redis: RedisConnection) -> None:
+        """The cache has the keys "a" and "b"."""
+        views = sorted(b"view:%d" % i for i in range(3000))
+        redis.run_pipeline([["SET", key, "x"] for key in views] + [["HSET", "h", "f", "v"]])
+        self.assertEqual(redis.run(["DBSIZE"]), ":3003")
+        self.assertEqual(sorted(redis.run(["KEYS", "?"])), [b"a", b"b", b"h"])
+        self.assertIn(redis.run(["RANDOMKEY"]), [*views, b"a", b"b", b"h"])
+        for options, expected in (["MATCH", "view:*"], views), (["TYPE", "hash"], [b"h"]):
+            cursor, found = None, []
+            while cursor != b"0":
+                cursor, keys = redis.run(["SCAN", cursor or 0, "COUNT", 100, *options])
+                redis.run(["DEL", "other", *keys])
+                found += keys
+            self.assertEqual(sorted(found), expected)
+        self.assertEqual(redis.run(["DBSIZE"]), ":2")
+        redis.run(["CONFIG", "RESETSTAT"])
+        redis.run_pipeline([["MGET", "a", "b", "c"], ["GET", "a"], ["GET", "c"]])
+        for line in b"keyspace_hits:3", b"keyspace_misses:2", b"maxmemory:8388608":
+            self.assertIn(line, redis.run(["INFO"]).split())
+
     def test_the_command_and_redis_clients_share_the_items(self) -> None:
         keyspaces = {"default": {"policy": "cache", "cache-mb": 8}, "stored": {"policy": "lww"}}
         cluster = self.start_memcached(3, keyspaces)
@@ -61,7 +81,7 @@ class CacheTest(MemcachedCase):
             redis.run(["MULTI"])
             redis.run(["INCRBY", "a", "5"])
             self.assertEqual(redis.run(["EXEC"]), "*-1" if is_changed else [":6"])
-        self.assertIn("is a cache", redis.run(["SCAN", "0"]))
+        self.check_listing(redis)
         self.assertEqual(redis.run(["FLUSHDB"]), "+OK")
         self.assertIsNone(memcached.get("a"))
         self.wait_for_total(cluster, "cache.items", 0)

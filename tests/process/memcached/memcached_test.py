@@ -1,6 +1,7 @@
 """The Memcached port: order, expiry, flushes, failures, limits, TLS and users."""
 
 import random
+import shutil
 import ssl
 import struct
 import threading
@@ -12,12 +13,14 @@ from tests.harness.memcached import (
     CACHE,
     HEADER,
     LINEARIZABLE,
+    PATIENT,
     SPREAD_KEYS,
     WAIT_SECONDS,
     Connection,
     MemcachedCase,
     add_ports,
     packet,
+    reference_server,
     wait_until_writable,
 )
 from tests.harness.resources import memory_mb
@@ -66,7 +69,7 @@ class ClusterTest(MemcachedCase):
         wait_until(lambda: connections[1].get("brief") is None, WAIT_SECONDS, "the item expires")
 
     def test_a_cache_misses_while_an_owner_is_away_and_can_still_be_flushed(self) -> None:
-        cluster = self.start_memcached(3)
+        cluster = self.start_memcached(3, knobs=PATIENT | {"cluster.cache-failover": False})
         self.check_order_and_atomicity(cluster)
         client = self.connect(cluster["n1"])
         self.fill(client)
@@ -133,6 +136,33 @@ class ClusterTest(MemcachedCase):
         for keys in "session", "session plain other":
             self.assertRegex(client.text(f"get {keys}"), r"\ASERVER_ERROR [^\n]*\Z")
         self.assertEqual(client.text("version"), "VERSION 1.6.18")
+
+
+class StatisticsTest(MemcachedCase):
+    @unittest.skipUnless(shutil.which("memcached"), "memcached is not installed")
+    def test_the_counters_are_those_of_memcached(self) -> None:
+        def run_commands(client: Connection) -> dict[str, int]:
+            before = client.statistics()
+            for key in SPREAD_KEYS:
+                commands = f"get {key}\r\nincr {key} 1\r\ndecr {key} 1\r\ntouch {key} 900\r\n"
+                commands += f"gat 900 {key}\r\ncas {key} 0 0 1 999999\r\n1\r\ndelete {key}"
+                client.text(commands)
+                client.set(key, "1")
+                client.text(f"cas {key} 0 0 1 {client.text(f'gets {key}').split()[4]}\r\n2")
+                client.text(commands)
+            client.text("flush_all")
+            after = client.statistics()
+            for name in "bytes_read", "bytes_written", "total_connections", "total_items":
+                self.assertGreater(int(after[name]), 0)
+            names = ["cmd_get", "cmd_set", "cmd_touch", "cmd_flush", "cas_badval"]
+            for command in "get", "delete", "incr", "decr", "touch", "cas":
+                names += [f"{command}_hits", f"{command}_misses"]
+            return {x: int(after[x]) - int(before[x]) for x in names}
+
+        reference = Connection(self.enterContext(reference_server()))
+        self.addCleanup(reference.close)
+        ours = self.connect(self.start_memcached(2)["n1"])
+        self.assertEqual(run_commands(ours), run_commands(reference))
 
 
 class LimitsTest(MemcachedCase):

@@ -5,7 +5,7 @@ import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import Cluster, ProcessTest, run_program, wait_until
+from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest, run_program, wait_until
 from tests.harness.failover import WAIT_SECONDS, FailoverCluster
 from tests.harness.redis_case import connect, redis, reply_or_error, with_redis
 
@@ -58,6 +58,17 @@ class DiscoveryTest(ProcessTest):
         ids = {self.client(x).execute_command("SENTINEL", "MYID") for x in nodes}
         self.assertEqual(len(ids), 3)
         self.assertEqual(self.client(leader).execute_command("ROLE")[0], "master")
+
+    def test_the_sentinel_port_identifies_itself_and_names_a_redis_port(self) -> None:
+        port, sentinel_port = PORT_POOL.take(), PORT_POOL.take()
+        knobs = {"redis.port": port, "redis.sentinel-port": sentinel_port}
+        self.start_cluster(1, {"default": {"policy": "linearizable"}}, knobs)
+        sentinel, master = (self.enterContext(connect(x, 0)) for x in (sentinel_port, port))
+        self.assertEqual(sentinel.info()["redis_mode"], "sentinel")
+        self.assertNotIn("role", sentinel.info())
+        self.assertEqual(sentinel.execute_command("ROLE")[0], "sentinel")
+        self.assertEqual(sentinel.sentinel_get_master_addr_by_name("mymaster"), ("127.0.0.1", port))
+        self.assertEqual(master.info()["redis_mode"], "standalone")
 
     def test_a_new_leader_is_announced(self) -> None:
         notices = {x: self.enterContext(self.client(x).pubsub()) for x in self.start()}

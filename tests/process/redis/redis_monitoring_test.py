@@ -129,7 +129,8 @@ class MonitoringTest(MonitoringCase):
         self.assertEqual(metrics[f'redis_db_keys{{db="db{DEFAULT}"}}'], "7")
         for name in "memory_used_bytes", "connected_clients", 'commands_total{cmd="mset"}':
             self.assertGreater(float(metrics[f"redis_{name}"]), 0)
-        self.assertIn("redis_slowlog_length", metrics)
+        for name in "slowlog_length", "keyspace_hits_total", "evicted_keys_total":
+            self.assertIn(f"redis_{name}", metrics)
 
 
 class MinorityTest(MonitoringCase):

@@ -141,8 +141,8 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   result.knocker = spawn_knocker(n);
   result.seed = net_.random()();
   if (!options_.shape.view->caches().empty())
-    result.cache
-      = std::make_shared<node_cache>(net_.random()(), small_value_bytes);
+    result.cache = std::make_shared<node_cache>(
+      net_.random()(), cache_settings{small_value_bytes});
   result.connector = [this, n](uint32_t, std::optional<uint32_t>) {
     return spawn_connector(n);
   };

@@ -64,6 +64,7 @@ public:
       }
       context.split = settings_of(ks(), id, now.id).split;
       context.feed = ks().feed;
+      context.eviction = settings_of(ks(), id, now.id).eviction;
     }
     return {};
   }

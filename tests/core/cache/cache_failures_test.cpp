@@ -1,0 +1,80 @@
+// What a cache does with items after failed writes and failed nodes.
+
+#define CAF_SUITE core.cache_failures
+
+#include "covey/core/base/hash.hpp"
+#include "covey/core/cache/cached_item.hpp"
+#include "covey/core/cache/failed_writes.hpp"
+#include "covey/core/memcached/operation.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <array>
+
+namespace cache_failures_test {
+
+using namespace covey::core;
+using kind = memcached::operation::kind;
+using delay = item_origin::delay;
+
+namespace {
+
+struct fixture {
+  bool run(kind what, item_source source, delay lateness = delay::none) {
+    cached_item item{log,
+                     {"k", hash64("k")},
+                     {},
+                     {5000, 5000},
+                     {source, lateness, is_failing.data()}};
+    memcached::operation op{what, "1"};
+    if (what == kind::touch)
+      op.ttl = 60;
+    std::string buffer;
+    return execute(op, item, buffer).what == memcached::status::ok;
+  }
+
+  item_log log{1 << 16, 1};
+  std::array<std::atomic<bool>, 3> is_failing{};
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(cache_failures_tests, fixture)
+
+CAF_TEST(a late write removes only what it would have replaced) {
+  for (auto lateness : {delay::possible, delay::failed})
+    for (auto what : {kind::set, kind::remove, kind::increment, kind::append,
+                      kind::add, kind::touch}) {
+      run(kind::set, 1);
+      run(what, 1, lateness);
+      CAF_CHECK_EQUAL(run(kind::get, 1),
+                      what == kind::add || what == kind::touch);
+    }
+}
+
+CAF_TEST(an item goes with the node through which it was stored) {
+  run(kind::set, 1);
+  log.drop_source(2);
+  CAF_CHECK(run(kind::get, 2));
+  log.drop_source(1);
+  CAF_CHECK(!run(kind::get, 1));
+  is_failing[1] = true;
+  run(kind::set, 1);
+  CAF_CHECK(run(kind::get, 1));
+  CAF_CHECK(!run(kind::get, 2));
+}
+
+CAF_TEST(too many failed writes empty their keyspace on the owner) {
+  failed_writes writes;
+  for (int i = 0; i < 20; ++i)
+    writes.add(3,
+               {7, 0, "key", std::string(failed_writes::max_bytes / 8, 'x')});
+  auto taken = writes.take(3, 100);
+  CAF_REQUIRE_EQUAL(taken.size(), 8U);
+  CAF_CHECK(taken.front().key.empty() && taken.front().keyspace == 7);
+  CAF_CHECK(writes.owners().empty());
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace cache_failures_test

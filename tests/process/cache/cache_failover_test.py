@@ -1,0 +1,133 @@
+"""The slots of a cache move away from a node that fails or stops, and back."""
+
+import shutil
+import unittest
+from typing import Any
+
+from tests.harness import skips
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.failover import HAPROXY, running_haproxy
+from tests.harness.memcached import (
+    CACHE,
+    PATIENT,
+    SPREAD_KEYS,
+    WAIT_SECONDS,
+    Connection,
+    MemcachedCase,
+    add_ports,
+    port_of,
+    wait_until_writable,
+)
+from tests.harness.node import is_listening
+
+
+class FailoverTest(MemcachedCase):
+    def fill(self, client: Connection, value: str) -> None:
+        for key in SPREAD_KEYS:
+            wait_until(
+                lambda: client.set(key, value) == "STORED" and client.get(key) == value,
+                WAIT_SECONDS,
+                f"{key} is stored",
+            )
+
+    def values(self, client: Connection) -> set[str | None]:
+        return set(map(client.get, SPREAD_KEYS))
+
+    def suspended(self, cluster: Any) -> int:
+        return int(cluster.statistic("n1", "cache.suspended_members"))
+
+    def test_slots_move_away_and_back_without_their_old_values(self) -> None:
+        cluster = self.start_memcached(3)
+        client, node = self.connect(cluster["n1"]), cluster["n3"]
+        for fail, heal in (node.kill, node.start), (node.freeze, node.thaw):
+            self.fill(client, "old")
+            fail()
+            wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n3 is suspended")
+            self.assertEqual(self.values(client), {"old", None})
+            self.fill(client, "new")
+            heal()
+            cluster.wait_until_whole()
+            for x in cluster:
+                self.assertNotIn("old", self.values(self.connect(x)))
+            self.assertEqual(self.values(client), {"new", None})
+
+    def test_a_stopping_node_hands_over_even_if_its_vote_is_needed(self) -> None:
+        cluster = self.start_memcached(2)
+        client = self.connect(cluster["n1"])
+        self.fill(self.connect(cluster["n2"]), "old")
+        cluster["n2"].terminate()
+        wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n2 is suspended")
+        # The clients of n2 assume that it has lost what they stored.
+        self.assertEqual(self.values(client), {None})
+        self.fill(client, "new")
+
+    def test_one_command_makes_a_minority_cache_again(self) -> None:
+        cluster = self.start_memcached(3)
+        client = self.connect(cluster["n1"])
+        self.fill(client, "old")
+        cluster["n2"].kill()
+        cluster["n3"].kill()
+        wait_until(lambda: self.values(client) == {None}, WAIT_SECONDS, "the lease ends")
+        for key in SPREAD_KEYS:
+            self.assertRegex(client.text(f"delete {key}"), "^SERVER_ERROR .*covey remove --force")
+        wait_until(
+            lambda: cluster.covey("remove", "--force", "n2", "n3").code == 0,
+            WAIT_SECONDS,
+            "the removal is accepted",
+        )
+        self.assertEqual(self.values(client), {None})
+        wait_until_writable(client)
+        self.fill(client, "new")
+
+    def test_a_failed_write_removes_only_a_value_that_it_would_have_replaced(self) -> None:
+        cluster = self.start_memcached(2, knobs={})
+        client = self.connect(cluster["n1"])
+        self.fill(client, "old")
+        commands = ["delete {}", "set {} 0 0 3\r\nnew", "add {} 0 0 3\r\nnew", "touch {} 900"]
+        cluster["n2"].freeze()
+        replies = client.text(
+            "\r\n".join(commands[i % 4].format(key) for i, key in enumerate(SPREAD_KEYS))
+        )
+        self.assertIn("SERVER_ERROR", replies)
+        cluster["n2"].thaw()
+        replaced = SPREAD_KEYS[0::4] + SPREAD_KEYS[1::4]
+        for i in range(20):
+            wait_until(lambda: client.set(f"probe{i}", "x") == "STORED", WAIT_SECONDS, "n2 serves")
+        self.assertNotIn("old", set(map(client.get, replaced)))
+        self.assertLessEqual({client.get(x) for x in SPREAD_KEYS[2::4]}, {"old", None})
+
+    @unittest.skipUnless(shutil.which(HAPROXY), "haproxy is not installed")
+    def test_haproxy_moves_clients_to_the_surviving_nodes(self) -> None:
+        cluster = Cluster(3, CACHE, PATIENT)
+        self.own(cluster)
+        add_ports(cluster)
+        port = PORT_POOL.take()
+        settings = {
+            "COVEY_PROXY_ADDRESS": f"127.0.0.1:{PORT_POOL.take()}",
+            "COVEY_MEMCACHED_PROXY_ADDRESS": f"127.0.0.1:{port}",
+        }
+        for i, node in enumerate(cluster, 1):
+            node.knobs["http.port"] = PORT_POOL.take()
+            settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
+            for protocol in "REDIS", "MEMCACHED":
+                settings[f"COVEY_{protocol}_{i}"] = f"127.0.0.1:{port_of(node)}"
+        cluster.start()
+
+        def stores(key: str) -> bool:
+            client = Connection(port)
+            try:
+                return client.set(key, "x") == "STORED" and client.get(key) == "x"
+            except OSError:
+                return False
+            finally:
+                client.close()
+
+        with running_haproxy(settings):
+            wait_until(lambda: is_listening(port), WAIT_SECONDS, "HAProxy listens")
+            cluster["n1"].kill()
+            for key in SPREAD_KEYS:
+                wait_until(lambda: stores(key), WAIT_SECONDS, f"{key} is stored")
+
+
+if __name__ == "__main__":
+    skips.main()
