@@ -34,6 +34,9 @@ struct migration_options {
   bool may_resync = false;
   /// The user knows that the source has only a part of a Redis Cluster.
   bool is_one_shard = false;
+  /// Use SCAN and keyspace notifications even if the source allows PSYNC.
+  bool scans = false;
+  network::tls_files source_tls;
 };
 
 /// Of an import of DynamoDB's exports.

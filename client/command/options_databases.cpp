@@ -39,6 +39,18 @@ void map_database(options& out, const std::string& text) {
   out.databases[number] = std::move(keyspace);
 }
 
+void add_source_tls_options(CLI::App& import, network::tls_files& out) {
+  auto add = [&import](const char* name, std::string& file, const char* help) {
+    return import.add_option(name, file, help)->option_text("FILE");
+  };
+  add("--source-tls-ca", out.ca_file,
+      "rediss://: the CAs to trust instead of the system's");
+  auto* certificate = add("--source-tls-cert", out.certificate,
+                          "rediss://: a client certificate");
+  certificate->needs(
+    add("--source-tls-key", out.key, "rediss://: its key")->needs(certificate));
+}
+
 } // namespace
 
 void add_migration_options(CLI::App& import, options& out) {
@@ -66,6 +78,9 @@ void add_migration_options(CLI::App& import, options& out) {
     "Server: empty the keyspaces and copy again if it cannot resume");
   import.add_flag("--one-shard", mode.is_one_shard,
                   "Copy one shard of a Redis Cluster, without the others");
+  import.add_flag("--scan", mode.scans,
+                  "Server: use SCAN and notifications without trying PSYNC");
+  add_source_tls_options(import, mode.source_tls);
   import
     .add_flag("--no-wait", out.no_wait,
               "With --finish: do not contact the server")

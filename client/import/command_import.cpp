@@ -423,11 +423,13 @@ int run_import(const options& opts, client& kv) {
   auto is_server = is_server_url(opts.file);
   const auto& mode = opts.migration;
   if (!is_server
-      && (mode.follows || mode.finishes || mode.verifies || mode.may_resync))
-    return report_not_written("import",
-                              "--follow, --finish, --verify and --resync need "
-                              "a source such as redis://HOST:6379",
-                              exits::usage);
+      && (mode.follows || mode.finishes || mode.verifies || mode.may_resync
+          || mode.scans))
+    return report_not_written(
+      "import",
+      "--follow, --finish, --verify, --scan and --resync need "
+      "a source such as redis://HOST:6379",
+      exits::usage);
   if (::access((opts.file + "/manifest-files.json").c_str(), F_OK) == 0)
     return report_not_written("import", dynamodb_hint, exits::usage);
   if (!is_server && !is_append_only_directory(opts.file))

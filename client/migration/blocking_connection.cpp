@@ -47,7 +47,15 @@ bool blocking_connection::connect(const node_address& to,
   int on = 1;
   ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   ::fcntl(socket_, F_SETFL, O_NONBLOCK);
-  if (std::string why; tls && !(tls_ = tls->connect(socket_, why)))
+  if (std::string why; tls)
+    start_tls(tls->connect(socket_, why), why);
+  return is_open();
+}
+
+void blocking_connection::start_tls(
+  std::unique_ptr<network::tls_session> session, const std::string& why) {
+  tls_ = std::move(session);
+  if (!tls_)
     close(why);
   while (tls_) {
     auto step = tls_->shake_hands();
@@ -55,7 +63,6 @@ bool blocking_connection::connect(const node_address& to,
       break;
     await(step, wait_slice);
   }
-  return is_open();
 }
 
 io_step blocking_connection::transfer(char* in, const char* out, size_t size,

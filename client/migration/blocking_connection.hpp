@@ -26,6 +26,11 @@ public:
   bool connect(const node_address& to, const network::tls_context_ptr& tls);
   /// Only the first reason is kept.
   void close(std::string why);
+  /// As `close`, but replaces an earlier reason.
+  void fail(std::string why) {
+    close({});
+    error_ = std::move(why);
+  }
   bool is_open() const {
     return socket_ >= 0;
   }
@@ -43,6 +48,12 @@ public:
   }
 
 protected:
+  int descriptor() const {
+    return socket_;
+  }
+  /// Runs the handshake. Without a session, closes the connection with `why`.
+  void start_tls(std::unique_ptr<network::tls_session> session,
+                 const std::string& why);
   /// Appends to the buffer what arrives within `wait`.
   void fill(std::chrono::milliseconds wait);
 

@@ -155,10 +155,10 @@ void file_import::read(redis_file& file) {
   core::rdb::input in{[&] {
     return next_bytes(source);
   }};
-  if (source.is_rdb() && loader_)
-    loader_->load(in);
-  else if (source.is_rdb())
-    if (auto why = core::rdb::read_snapshot(in, survey_); !why.empty())
+  if (source.is_rdb())
+    if (auto why
+        = loader_ ? loader_->load(in) : core::rdb::read_snapshot(in, survey_);
+        !why.empty())
       report_.stop(why);
   if (!report_.ok() || in.at_end() || in.offset() == file.end) {
     file.end = in.offset();
@@ -181,7 +181,7 @@ void file_import::read_all() {
 bool file_import::prepare_replay() {
   using phase = core::migration::import_phase;
   auto found = target_.find();
-  if (found == phase::following)
+  if (found != phase::finishing && target_.state().copied_shards() > 0)
     report_.stop("the keyspaces have an unfinished import from a server",
                  exits::usage);
   if (report_.ok())

@@ -1,9 +1,11 @@
 #include "covey/client/migration/live_import.hpp"
 
 #include "covey/client/import/json_lines.hpp"
+#include "covey/client/migration/live_source.hpp"
 #include "covey/client/migration/verification.hpp"
 #include "covey/core/base/text.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 
 namespace covey::client {
@@ -14,21 +16,20 @@ class live_import {
 public:
   live_import(const options& opts, client& kv, const database_map& map,
               redis_endpoint source)
-    : opts_(opts), kv_(kv), map_(map), source_(std::move(source)),
-      target_(opts, kv, map, report_),
-      link_(opts, source_, probe_, target_, report_) {}
+    : opts_(opts), target_(opts, kv, map, report_),
+      loader_(opts, kv, map, report_, &target_), context_{opts.migration,
+                                                          map,
+                                                          target_,
+                                                          report_,
+                                                          loader_,
+                                                          std::move(source)} {}
 
   int run();
 
 private:
   using phase = core::migration::import_phase;
-  using source_status = core::migration::source_status;
 
   void replicate();
-  /// Stops the import unless the source has all current data.
-  source_status check_source();
-  /// Returns the state of the source whose writes have then been replayed.
-  source_status catch_up();
   void replay_for_a_second();
   void await_silence();
   void verify();
@@ -37,82 +38,38 @@ private:
   int summarize(bool has_finished);
 
   const options& opts_;
-  client& kv_;
-  const database_map& map_;
-  redis_endpoint source_;
   import_report report_;
   replay_target target_;
-  source_probe probe_{source_};
-  source_link link_;
-  bool is_partial_shard_ = false;
-  bool is_writable_replica_ = false;
+  snapshot_loader loader_;
+  link_context context_;
+  live_source source_{context_};
   /// A single copy has seen a write to its source.
   bool has_writers_ = false;
-  std::optional<snapshot_loader> loader_;
   nlohmann::ordered_json json_;
 };
-
-live_import::source_status live_import::check_source() {
-  if (!report_.ok())
-    return {};
-  auto found = probe_.status();
-  auto name = to_string(source_.address);
-  if (!found) {
-    report_.stop("cannot get INFO from " + name + ": " + probe_.error());
-    return {};
-  }
-  if (found->is_sentinel)
-    report_.stop(name
-                   + " is a Sentinel, which has no data; import from the "
-                     "server that SENTINEL GET-MASTER-ADDR-BY-NAME returns",
-                 exits::usage);
-  if (found->has_lost_primary)
-    report_.stop(name
-                 + " is a replica that has lost its primary, so it may lack "
-                   "writes; repair its link, import from the primary, or "
-                   "accept the loss with --finish --no-wait");
-  if (core::migration::would_displace_keys(*found))
-    report_.stop(name
-                   + " would evict keys or refuse writes, because its "
-                     "replication backlog does not fit below its maxmemory; "
-                     "raise maxmemory or lower repl-backlog-size",
-                 exits::usage);
-  is_writable_replica_ = found->is_writable_replica;
-  is_partial_shard_ = found->is_in_cluster && probe_.is_partial_shard();
-  if (is_partial_shard_ && !opts_.migration.is_one_shard)
-    report_.stop(name
-                   + " has only one shard of a Redis Cluster; import an RDB "
-                     "file of each primary, or add --one-shard to copy only "
-                     "this shard",
-                 exits::usage);
-  return *found;
-}
-
-live_import::source_status live_import::catch_up() {
-  auto status = check_source();
-  link_.advance_to(status.offset.value_or(0));
-  return status;
-}
 
 void live_import::replay_for_a_second() {
   using clock = std::chrono::steady_clock;
   for (auto end = clock::now() + std::chrono::seconds{1};
        clock::now() < end && report_.ok();)
-    link_.step();
+    source_.step();
 }
 
 void live_import::await_silence() {
-  auto silent_from = link_.applied();
+  // Only a single server can be a replica.
+  const auto& link = *source_.links.front();
+  auto silent_from = std::max(link.status().offset, link.applied());
   while (report_.ok()) {
     auto before = target_.client_writes;
     replay_for_a_second();
-    auto is_replica = catch_up().is_replica;
+    source_.catch_up();
     auto is_written = target_.client_writes != before;
     // A replica takes a minute to notice a dead link. Only a later heartbeat of
     // its primary shows that no write is missing.
     if (is_written)
-      silent_from = link_.applied();
-    else if (!is_replica || link_.applied() > silent_from)
+      silent_from = std::max(link.status().offset, link.applied());
+    else if (!link.status().is_replica || !silent_from
+             || link.status().offset > silent_from)
       return;
     if (report_.is_progress_due())
       report_.show_progress(
@@ -122,8 +79,10 @@ void live_import::await_silence() {
 }
 
 void live_import::verify() {
-  verification check{source_, link_, target_, report_};
-  check.run();
+  verification all{context_};
+  for (auto& link : source_.links)
+    all.run(*link);
+  const auto& check = all.total;
   if (!report_.ok())
     return;
   json_["verified"] = {{"compared", check.compared},
@@ -134,7 +93,11 @@ void live_import::verify() {
               + " different, " + std::to_string(check.too_large)
               + " too large to compare.");
   if (check.different > 0)
-    report_.stop("the copy differs from the source", exits::rejected);
+    report_.stop(source_.is_scanned
+                   ? "the copy differs from the source; stop the writers, and "
+                     "repeat the command with --finish"
+                   : "the copy differs from the source",
+                 exits::rejected);
 }
 
 void live_import::follow() {
@@ -142,44 +105,35 @@ void live_import::follow() {
     report_.say("covey: import: following. To switch, stop the writers and "
                 "repeat the command with --finish instead of --follow.");
   while (report_.ok()) {
-    link_.step();
-    if (!report_.is_progress_due())
-      continue;
-    auto status = probe_.status().value_or(source_status{});
-    std::string lag = "unknown";
-    if (status.has_lost_primary)
-      lag += ": the source has lost its primary";
-    else if (status.offset)
-      lag = std::to_string(*status.offset
-                           - std::min(*status.offset, link_.applied()))
-            + " bytes";
-    report_.show_progress(std::to_string(target_.replayed)
-                          + " writes replayed, lag " + lag);
+    source_.step();
+    if (report_.is_progress_due())
+      report_.show_progress(std::to_string(target_.replayed)
+                            + " writes replayed, lag " + source_.lag());
   }
 }
 
 void live_import::replicate() {
   const auto& mode = opts_.migration;
-  link_.start([this]() -> snapshot_loader& {
-    return loader_.emplace(opts_, kv_, map_, report_, &target_);
-  });
-  if (loader_)
-    loader_->summarize(json_);
-  catch_up();
-  if (mode.finishes)
+  source_.start();
+  if (context_.has_loaded_snapshot)
+    loader_.summarize(json_);
+  if (source_.is_scanned)
+    json_["scanned"] = context_.scanned_keys;
+  source_.catch_up();
+  if (mode.finishes && report_.ok())
     await_silence();
-  if (mode.verifies && report_.ok())
+  if ((mode.verifies || (source_.is_scanned && !mode.follows)) && report_.ok())
     verify();
   if (mode.follows)
     follow();
   else if (mode.finishes)
-    catch_up();
+    source_.catch_up();
   else if (!mode.verifies) {
     replay_for_a_second();
-    catch_up();
+    source_.catch_up();
     has_writers_ = target_.client_writes > 0;
   }
-  link_.close();
+  source_.close();
 }
 
 void live_import::finish() {
@@ -187,11 +141,21 @@ void live_import::finish() {
   auto add_gap = [&gaps](const std::string& x) {
     gaps += (gaps.empty() ? "" : ", and ") + x;
   };
-  if (is_partial_shard_)
+  if (source_.is_partial_shard)
     add_gap("the other shards of the Redis Cluster");
+  const auto& shards = target_.state().shards;
+  if (std::any_of(shards.begin(), shards.end(), [](const auto& x) {
+        return x.slots == core::migration::moved_slots;
+      }))
+    add_gap("keys of the slots that have moved");
+  if (opts_.no_wait
+      && std::any_of(shards.begin(), shards.end(), [](const auto& x) {
+           return x.is_scanned();
+         }))
+    add_gap("any writes that sent no notification");
   if (report_.losses > 0)
     add_gap("the keys or writes that were named as not stored");
-  if (is_writable_replica_)
+  if (source_.is_writable_replica)
     add_gap("any writes that clients have sent to the replica itself");
   if (has_writers_ || opts_.no_wait
       || target_.state().phase == phase::finishing)
@@ -250,8 +214,8 @@ int live_import::run() {
   if (opts_.no_wait && found.value_or(phase::copying) == phase::copying)
     report_.stop("there is no complete copy to finish", exits::usage);
   // A wrong source must not stop the process that follows the right one.
-  if (found != phase::finishing && !opts_.no_wait)
-    check_source();
+  if (found != phase::finishing && !opts_.no_wait && report_.ok())
+    source_.survey();
   if (report_.ok())
     target_.take_over();
   auto is_finishing = target_.state().phase == phase::finishing;
@@ -274,7 +238,7 @@ bool is_server_url(const std::string& argument) {
 
 int import_server(const options& opts, client& kv) {
   std::string why;
-  auto source = parse_redis_url(opts.file, why);
+  auto source = parse_redis_url(opts.file, opts.migration.source_tls, why);
   if (!source)
     return report_not_written("import", why, exits::usage);
   if (const auto* password = std::getenv("REDISCLI_AUTH");

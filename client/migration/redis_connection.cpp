@@ -30,11 +30,14 @@ std::string percent_decoded(std::string_view text) {
 } // namespace
 
 std::optional<redis_endpoint> parse_redis_url(std::string_view url,
+                                              const network::tls_files& files,
                                               std::string& error) {
   auto scheme = core::lower(url.substr(0, url.find("://")));
-  if (scheme != "redis" && scheme != "valkey") {
-    error = "TLS to the source is not supported; use redis:// through a TLS "
-            "tunnel such as stunnel";
+  auto uses_tls = scheme == "rediss" || scheme == "valkeys";
+  if (!uses_tls && (files.any() || (scheme != "redis" && scheme != "valkey"))) {
+    error = files.any()
+              ? "the --source-tls options need a rediss:// URL"
+              : "the URL must begin with redis://, or rediss:// for TLS";
     return std::nullopt;
   }
   url.remove_prefix(std::min(url.size(), scheme.size() + 3));
@@ -61,12 +64,22 @@ std::optional<redis_endpoint> parse_redis_url(std::string_view url,
     return std::nullopt;
   }
   result.address = std::move(*address);
+  if (uses_tls) {
+    result.foreign_tls
+      = std::make_shared<source_tls>(files, result.address.host);
+    error = result.foreign_tls->error();
+    if (!error.empty())
+      return std::nullopt;
+  }
   return result;
 }
 
 bool redis_connection::open(const redis_endpoint& to) {
   if (!connect(to.address, to.tls))
     return false;
+  if (to.foreign_tls)
+    start_tls(to.foreign_tls->connect(descriptor(), to.address.host),
+              "OpenSSL cannot start a session");
   if (const auto& [user, password] = to.login; !password.empty()) {
     auto answer = call(user.empty() ? redis_command{"AUTH", password}
                                     : redis_command{"AUTH", user, password});
@@ -148,6 +161,15 @@ redis_connection::pipeline(const std::vector<redis_command>& commands) {
   while (result.size() < commands.size())
     result.push_back(read_reply(0));
   return result;
+}
+
+std::optional<core::reply>
+redis_connection::next_reply(std::chrono::milliseconds wait) {
+  if (used_ == buffer_.size())
+    fill(wait);
+  if (used_ == buffer_.size() || !is_open())
+    return std::nullopt;
+  return read_reply(0);
 }
 
 core::reply redis_connection::call(redis_command x) {

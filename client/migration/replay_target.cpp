@@ -48,9 +48,23 @@ std::string mapping_conflict(const std::string& keyspace,
          + "; use the same options, or empty its keyspaces";
 }
 
+bool has_partition_rules(const wire::KeyspaceStatus& x) {
+  return x.partitions() != 1 || !x.splits().empty();
+}
+
 bool can_replay_into(const wire::KeyspaceStatus& x) {
-  return is_linearizable(x) && x.partitions() == 1 && x.splits().empty()
-         && x.default_ttl_s() == 0;
+  return is_linearizable(x) && x.default_ttl_s() == 0;
+}
+
+/// Stops the import unless one MULTI block can have the marker and any keys.
+bool check_transactions(const wire::KeyspaceStatus& x, import_report& report) {
+  if (has_partition_rules(x) && !x.transactions())
+    report.stop(
+      "a keyspace with several partitions or splits needs transactions across "
+      "them to replay writes; run 'covey keyspace alter "
+        + x.name() + " --transactions on'",
+      exits::usage);
+  return report.ok();
 }
 
 /// Notes the errors among `replies`, one for each command, as losses of their
@@ -100,7 +114,7 @@ void replay_target::check_new_mapping(const marker& x) {
     database_map::mapping{}));
   // An incomplete copy starts again, so it has missed nothing.
   for (auto database : before.names().skipped)
-    if (!map_.is_skipped(database) && x.phase != import_phase::copying)
+    if (!map_.is_skipped(database) && x.copied_shards() > 0)
       report_.stop("the unfinished import has left out database "
                      + std::to_string(database) + "; add --skip-database "
                      + std::to_string(database) + ", or empty its keyspaces",
@@ -131,11 +145,15 @@ std::optional<import_phase> replay_target::find() {
       report_.stop(mapping_conflict(name, *x), exits::usage);
     if (x->mapping != state_.mapping)
       check_new_mapping(*x);
+    check_transactions(*status, report_);
     found_[database] = name;
     all.push_back(std::move(*x));
   }
   auto whole = core::migration::combine_markers(all);
-  return whole ? std::optional{whole->phase} : std::nullopt;
+  if (!whole)
+    return std::nullopt;
+  state_.shards = whole->shards;
+  return whole->phase;
 }
 
 void replay_target::take_over() {
@@ -150,7 +168,11 @@ void replay_target::take_over() {
       stored.empty() ? std::string{} : stored.front().text);
     if (!x)
       return report_.stop("another covey import has just finished");
-    claimed_[database] = {*number, stored.front().text, x->applied};
+    auto& to = claimed_[database]
+      = {*number, has_partition_rules(*map_.all().at(database)),
+         stored.front().text};
+    for (size_t i = 0; i < x->shards.size(); ++i)
+      to.applied[i] = x->shards[i].applied;
     all.push_back(std::move(*x));
   }
   state_ = core::migration::combine_markers(all).value_or(state_);
@@ -166,12 +188,14 @@ bool replay_target::claim(uint64_t database) {
     return false;
   if (!can_replay_into(*status)) {
     report_.stop("writes can be replayed only into a linearizable keyspace "
-                 "with one partition, no splits and no default TTL, which "
+                 "without a default TTL, which "
                    + status->name()
                    + " is not; use another keyspace, or import an RDB file",
                  exits::usage);
     return false;
   }
+  if (!check_transactions(*status, report_))
+    return false;
   auto number = port.find_database(status->name());
   if (!number)
     return false;
@@ -183,15 +207,15 @@ bool replay_target::claim(uint64_t database) {
                      "empty keyspace",
                  exits::usage);
   if (report_.ok())
-    commit(claimed_[database] = {*number}, {}, 0);
+    commit(claimed_[database] = {*number, has_partition_rules(*status)}, {});
   return report_.ok();
 }
 
-target_port::replies replay_target::commit(keyspace& to,
-                                           std::vector<redis_command> commands,
-                                           uint64_t applied) {
+target_port::replies
+replay_target::commit(keyspace& to, std::vector<redis_command> commands) {
   ++state_.sequence;
-  state_.applied = applied;
+  for (size_t i = 0; i < state_.shards.size(); ++i)
+    state_.shards[i].applied = to.applied[i];
   state_.losses = report_.losses;
   auto next = core::migration::encode_marker(state_);
   commands.insert(commands.begin(), {"MULTI"});
@@ -220,7 +244,6 @@ target_port::replies replay_target::commit(keyspace& to,
   });
   if (result.empty() || !result.back().is_error()) {
     to.stored = std::move(next);
-    to.applied = applied;
   } else if (commands.size() == 3) {
     report_.stop("cannot store the marker: " + result.back().text);
   }
@@ -229,33 +252,88 @@ target_port::replies replay_target::commit(keyspace& to,
   return result;
 }
 
-void replay_target::store_state(const std::vector<redis_command>& commands) {
-  for (auto& [database, to] : claimed_) {
-    auto replies = commit(
-      to, commands, state_.phase == import_phase::copying ? 0 : to.applied);
-    if (!replies.empty() && replies.back().is_error())
-      report_.stop("covey's Redis port replies " + replies.back().text);
-  }
+void replay_target::require_commit(keyspace& to, redis_command x) {
+  auto replies = commit(to, {std::move(x)});
+  if (!replies.empty() && replies.back().is_error())
+    report_.stop("covey's Redis port replies " + replies.back().text);
 }
 
-void replay_target::start_again() {
+void replay_target::store_state() {
+  for (auto& [database, to] : claimed_)
+    commit(to, {});
+}
+
+void replay_target::remove_keys(keyspace& from, const std::string& slots,
+                                const std::function<void()>& between_pages) {
+  if (slots == core::migration::whole_source && !from.is_partitioned)
+    return require_commit(from, {"FLUSHDB"});
+  core::migration::shard_slots own{slots};
+  uint64_t removed = 0;
+  port.scan(from.port_database, [&](std::vector<std::string> keys) {
+    redis_command deletion{"DEL"};
+    for (auto& key : keys)
+      if (key != marker_key && own.has_key(key))
+        deletion.push_back(std::move(key));
+    removed += deletion.size() - 1;
+    if (deletion.size() > 1)
+      require_commit(from, std::move(deletion));
+    if (report_.is_progress_due())
+      report_.show_progress(std::to_string(removed) + " old keys removed");
+    if (between_pages)
+      between_pages();
+  });
+}
+
+void replay_target::start_again(const std::vector<std::string>& layout) {
+  // Until the keyspaces are empty, the markers say that any key may be left.
+  state_.shards.assign(1, {});
+  start_shard(0, state_.shards.front().node, {});
+  state_.shards.clear();
+  for (const auto& slots : layout)
+    state_.shards.push_back({slots});
+}
+
+void replay_target::start_shard(size_t shard, const std::string& node,
+                                const std::function<void()>& between_pages) {
+  auto& progress = state_.shards[shard];
+  auto may_have_keys = progress.may_have_keys();
+  progress = {progress.slots, node};
   state_.phase = import_phase::copying;
-  state_.replication_id = "?";
-  state_.resume = {};
-  report_.losses = 0;
-  replayed = 0;
-  store_state({{"FLUSHDB"}});
+  if (state_.shards.size() == 1) {
+    report_.losses = 0;
+    replayed = 0;
+  }
+  for (auto& [database, to] : claimed_)
+    to.applied[shard] = 0;
+  store_state();
+  if (may_have_keys)
+    for (auto& [database, to] : claimed_)
+      remove_keys(to, progress.slots, between_pages);
 }
 
-void replay_target::follow(const std::string& replication_id,
+void replay_target::follow(size_t shard, const std::string& node,
+                           const std::string& replication_id,
                            source_position at) {
   // Even an empty source needs a place for its position.
   if (auto all = map_.all(); claimed_.empty())
     claim(all.empty() ? 0 : all.begin()->first);
-  state_.phase = import_phase::following;
-  state_.replication_id = replication_id;
-  state_.resume = at;
+  state_.shards[shard] = {state_.shards[shard].slots, node, replication_id, at};
+  if (state_.copied_shards() == state_.shards.size())
+    state_.phase = import_phase::following;
   store_state();
+}
+
+void replay_target::note_resharding(size_t shard) {
+  state_.shards[shard].slots = core::migration::moved_slots;
+  store_state();
+}
+
+uint64_t replay_target::last_applied(size_t shard) const {
+  uint64_t result = 0;
+  for (const auto& [database, to] : claimed_)
+    if (auto i = to.applied.find(shard); i != to.applied.end())
+      result = std::max(result, i->second);
+  return result;
 }
 
 void replay_target::read_copied_key(write& x) {
@@ -279,9 +357,15 @@ void replay_target::read_copied_key(write& x) {
      std::move(found[0].text), "REPLACE", "ABSTTL"});
 }
 
-void replay_target::apply_writes(uint64_t database, write_list writes,
-                                 source_position resume) {
+void replay_target::apply_writes(size_t shard, uint64_t database,
+                                 write_list writes, source_position resume) {
   auto& to = claimed_[database];
+  auto& progress = state_.shards[shard];
+  if (writes.front().is_flush()) {
+    // The position advances afterwards, so an interrupted removal is repeated.
+    remove_keys(to, progress.slots);
+    writes.front().effect = {};
+  }
   std::vector<redis_command> commands;
   uint64_t known_losses = 0;
   for (const auto& x : writes) {
@@ -289,31 +373,35 @@ void replay_target::apply_writes(uint64_t database, write_list writes,
                     x.effect.commands.end());
     known_losses += x.effect.loss.empty() ? 0 : 1;
   }
-  auto before = std::exchange(state_.resume, resume);
+  auto before = std::exchange(progress.resume, resume);
+  auto applied_before = std::exchange(to.applied[shard], writes.back().offset);
   // The marker counts them even if this process ends before it can name them.
   report_.losses += known_losses;
-  auto replies = commit(to, std::move(commands), writes.back().offset);
+  auto replies = commit(to, std::move(commands));
   report_.losses -= known_losses;
-  if (!report_.ok() || (!replies.empty() && replies.back().is_error()))
-    state_.resume = before;
+  if (!report_.ok() || (!replies.empty() && replies.back().is_error())) {
+    progress.resume = before;
+    to.applied[shard] = applied_before;
+  }
   if (!report_.ok())
     return;
   if (!replies.empty() && replies.back().is_error()) {
     // Nothing was applied. Find the writes that covey refuses.
     if (note_refusals(writes, replies))
-      return apply_writes(database, std::move(writes), resume);
+      return apply_writes(shard, database, std::move(writes), resume);
     auto middle = writes.begin() + static_cast<long>(writes.size() / 2);
     if (writes.size() == 1)
       middle->effect = {{}, replies.back().text};
     else
-      apply_writes(database, {writes.begin(), middle}, before);
-    return apply_writes(database, {middle, writes.end()}, resume);
+      apply_writes(shard, database, {writes.begin(), middle}, before);
+    return apply_writes(shard, database, {middle, writes.end()}, resume);
   }
   auto has_new_losses
     = !replies.empty() && note_refusals(writes, replies.back().items);
   for (const auto& x : writes) {
-    replayed += x.effect.loss.empty() && !x.is_second_part ? 1 : 0;
-    client_writes += x.is_deletion ? 0 : 1;
+    replayed
+      += x.effect.loss.empty() && !x.is_second_part && !x.is_scanned ? 1 : 0;
+    client_writes += x.is_deletion || x.is_scanned ? 0 : 1;
     if (!x.effect.loss.empty())
       report_.lose("covey: " + x.title + " in database "
                    + std::to_string(database) + " was not "
@@ -321,10 +409,10 @@ void replay_target::apply_writes(uint64_t database, write_list writes,
                    + "replayed: " + x.effect.loss + '.');
   }
   if (has_new_losses)
-    commit(to, {}, to.applied);
+    commit(to, {});
 }
 
-void replay_target::apply(core::migration::write_batch batch) {
+void replay_target::apply(core::migration::write_batch batch, size_t shard) {
   if (auto all = batch.writes.extract(batch.all_databases))
     for (const auto& [database, to] : claimed_) {
       batch.writes[database] = all.mapped();
@@ -336,7 +424,7 @@ void replay_target::apply(core::migration::write_batch batch) {
       continue;
     write_list fresh;
     for (auto& x : writes)
-      if (x.offset > claimed_[database].applied) {
+      if (x.offset > claimed_[database].applied[shard]) {
         read_copied_key(x);
         fresh.push_back(std::move(x));
       }
@@ -344,27 +432,33 @@ void replay_target::apply(core::migration::write_batch batch) {
       due.emplace_back(database, std::move(fresh));
   }
   for (auto& x : due)
-    apply_writes(x.first, std::move(x.second),
+    apply_writes(shard, x.first, std::move(x.second),
                  &x == &due.back() ? batch.end : batch.start);
   if (due.empty() && !claimed_.empty() && report_.ok()) {
     // The source keeps only the end of its stream, so the position must
     // advance.
-    state_.resume = batch.end;
-    auto& any = claimed_.begin()->second;
-    commit(any, {}, any.applied);
+    state_.shards[shard].resume = batch.end;
+    commit(claimed_.begin()->second, {});
   }
 }
 
 bool replay_target::release_expiry(const keyspace& in) {
   uint64_t seen = 0;
   auto has_released = false;
-  port.scan(in.port_database, [&](std::vector<std::string> keys) {
+  port.scan(in.port_database, [&](const std::vector<std::string>& keys) {
     seen += keys.size();
-    auto count = std::to_string(keys.size());
-    keys.insert(keys.begin(), {"EVAL", release_script, count});
-    keys.push_back(std::to_string(core::migration::expiry_hold_ms));
-    keys.push_back(std::to_string(wall_clock_ms()));
-    for (auto& counts : port.require(in.port_database, {keys})) {
+    // With several partitions, the keys of a script must be in one slot.
+    std::map<uint16_t, redis_command> groups;
+    for (const auto& key : keys)
+      groups[in.is_partitioned ? core::slot_of(key, true) : 0].push_back(key);
+    std::vector<redis_command> scripts;
+    for (auto& [slot, x] : groups) {
+      x.insert(x.begin(), {"EVAL", release_script, std::to_string(x.size())});
+      x.push_back(std::to_string(core::migration::expiry_hold_ms));
+      x.push_back(std::to_string(wall_clock_ms()));
+      scripts.push_back(std::move(x));
+    }
+    for (auto& counts : port.require(in.port_database, scripts)) {
       counts.items.resize(2);
       has_released = has_released || counts.items[0].number > 0;
       expired += static_cast<uint64_t>(counts.items[1].number);

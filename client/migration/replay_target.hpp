@@ -27,12 +27,21 @@ public:
   /// Gives the database's keyspace, which must be empty, a marker unless it has
   /// one.
   bool claim(uint64_t database);
-  /// Empties the claimed keyspaces for a new copy.
-  void start_again();
-  /// The keyspaces have all writes of this history up to `at`.
-  void follow(const std::string& replication_id,
+  /// Empties the claimed keyspaces for a new copy of shards with these slots.
+  void start_again(const std::vector<std::string>& layout
+                   = {core::migration::whole_source});
+  /// Removes the keys of one shard for a new copy from `node`.
+  void start_shard(size_t shard, const std::string& node,
+                   const std::function<void()>& between_pages);
+  /// The keyspaces have all the shard's writes of this history up to `at`.
+  void follow(size_t shard, const std::string& node,
+              const std::string& replication_id,
               core::migration::source_position at);
-  void apply(core::migration::write_batch batch);
+  void apply(core::migration::write_batch batch, size_t shard = 0);
+  /// Records that the copy cannot continue, because slots have moved.
+  void note_resharding(size_t shard);
+  /// Stops the import if another process has taken over.
+  void store_state();
   /// Gives all keys their real expiry times, and removes the markers.
   void finish();
 
@@ -40,6 +49,8 @@ public:
   const marker& state() const {
     return state_;
   }
+  /// The end of the shard's last write that any keyspace has.
+  uint64_t last_applied(size_t shard) const;
   /// For each claimed database of the source, its number on `port`.
   std::map<uint64_t, uint64_t> databases() const;
 
@@ -57,9 +68,11 @@ private:
 
   struct keyspace {
     uint64_t port_database = 0;
+    bool is_partitioned = false;
     /// The marker as the keyspace has it; empty if it has none.
     std::string stored{};
-    uint64_t applied = 0;
+    /// By shard.
+    std::map<size_t, uint64_t> applied{};
   };
 
   /// Nothing if the keyspace has no unfinished import.
@@ -69,14 +82,18 @@ private:
   void check_new_mapping(const marker& x);
   /// Runs `commands` and stores the state, in one transaction. Returns the
   /// replies to the commands and to EXEC, or none if they were lost.
-  target_port::replies commit(keyspace& to, std::vector<redis_command> commands,
-                              uint64_t applied);
+  target_port::replies commit(keyspace& to,
+                              std::vector<redis_command> commands);
+  /// As `commit`, but an error stops the import.
+  void require_commit(keyspace& to, redis_command x);
+  /// Removes the keys of a shard with these slots, and keeps the marker.
+  void remove_keys(keyspace& from, const std::string& slots,
+                   const std::function<void()>& between_pages = {});
   /// `resume` is stored with the last write.
-  void apply_writes(uint64_t database, write_list writes,
+  void apply_writes(size_t shard, uint64_t database, write_list writes,
                     core::migration::source_position resume);
   /// Gives a MOVE or COPY the command that creates its key.
   void read_copied_key(write& x);
-  void store_state(const std::vector<redis_command>& commands = {});
   /// Returns false if no key was held.
   bool release_expiry(const keyspace& in);
 

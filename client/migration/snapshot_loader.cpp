@@ -124,11 +124,12 @@ void snapshot_loader::supervise() {
                    exit_code(code));
 }
 
-void snapshot_loader::load(core::rdb::input& in) {
+std::string snapshot_loader::load(core::rdb::input& in) {
   in_ = &in;
   in.now_ms = replay_ == nullptr ? wall_clock_ms() : 0;
-  if (auto why = core::rdb::read_snapshot(in, *this); !why.empty())
-    report_.stop(std::move(why));
+  stream_database = 0;
+  auto earlier_failures = totals().failures();
+  auto why = core::rdb::read_snapshot(in, *this);
   in_ = nullptr;
   for (auto& [database, to] : targets_)
     if (to.loader != nullptr) {
@@ -136,7 +137,8 @@ void snapshot_loader::load(core::rdb::input& in) {
       to.loader->drain();
     }
   supervise();
-  report_.losses += totals().failures();
+  report_.losses += totals().failures() - earlier_failures;
+  return why;
 }
 
 void snapshot_loader::summarize(nlohmann::ordered_json& summary) const {

@@ -19,9 +19,9 @@ public:
   snapshot_loader(const options& opts, client& kv, const database_map& map,
                   import_report& report, replay_target* replay);
 
-  /// Reads a snapshot and waits for its writes. The source of `in` must call
-  /// `supervise` while it waits.
-  void load(core::rdb::input& in);
+  /// Reads a snapshot, waits for its writes, and returns what is wrong with it,
+  /// if anything. The source of `in` must call `supervise` while it waits.
+  std::string load(core::rdb::input& in);
   /// Reports refused keys, and stops the import if the cluster fails.
   void supervise();
   uint64_t imported() const;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/client/migration/redis_connection.hpp"
+#include "covey/core/redis/migration/cluster_layout.hpp"
 #include "covey/core/redis/migration/source_status.hpp"
 
 namespace covey::client {
@@ -12,13 +13,25 @@ inline constexpr std::chrono::seconds source_timeout{60};
 
 class source_probe {
 public:
-  /// `source` outlives the probe. Connects at the first use.
-  explicit source_probe(const redis_endpoint& source) : source_(source) {}
+  /// Connects at the first use.
+  source_probe(redis_endpoint source, std::chrono::seconds timeout)
+    : source_(std::move(source)), connection_(timeout) {}
+
+  const redis_endpoint& endpoint() const {
+    return source_;
+  }
+  /// Turns to another node of the same cluster.
+  void move_to(const core::migration::cluster_node& node);
 
   /// Nothing if the source does not tell; `error` then has the reason.
   std::optional<core::migration::source_status> status();
-  /// For a node of a Redis Cluster. True also if the node does not tell.
-  bool is_partial_shard();
+  /// Empty if the source does not tell; `error` then has the reason.
+  core::migration::cluster_nodes nodes();
+  /// Nothing if CONFIG is denied.
+  std::optional<std::string> setting(const std::string& name);
+  /// Runs commands on keys, on the connection that `status` has opened.
+  std::vector<core::reply> read(uint64_t database,
+                                const std::vector<redis_command>& commands);
   /// The source's min-replicas-to-write, which is set; 1 if CONFIG is denied.
   uint64_t required_replicas();
 
@@ -29,8 +42,9 @@ public:
 private:
   core::reply ask(const redis_command& x);
 
-  const redis_endpoint& source_;
-  redis_connection connection_{source_timeout};
+  redis_endpoint source_;
+  redis_connection connection_;
+  uint64_t selected_ = 0;
   std::string error_;
 };
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/migration/source_link.hpp"
+#include "covey/client/migration/key_reader.hpp"
 
 namespace covey::client {
 
@@ -10,34 +10,32 @@ namespace covey::client {
 /// offset before it reads their copies. Differences are named in the report.
 class verification {
 public:
-  /// The arguments outlive this object.
-  verification(const redis_endpoint& source, source_link& link,
-               replay_target& target, import_report& report)
-    : endpoint_(source), link_(link), target_(target), report_(report) {}
+  struct counts {
+    uint64_t compared = 0;
+    uint64_t different = 0;
+    /// Keys that DUMP cannot return.
+    uint64_t too_large = 0;
+  };
 
-  void run();
+  /// `context` outlives this object.
+  explicit verification(link_context& context) : context_(context) {}
 
-  uint64_t compared = 0;
-  uint64_t different = 0;
-  /// Keys that DUMP cannot return.
-  uint64_t too_large = 0;
+  /// Adds the keys of one shard to `total`. Starts again after a failover.
+  void run(source_link& link);
+
+  counts total;
 
 private:
-  using key_list = std::vector<std::string>;
-
-  /// Empty if the import has stopped.
-  target_port::replies ask_source(const std::vector<redis_command>& commands);
-  /// In groups of bounded size.
-  void compare_page(key_list keys);
-  void compare(const key_list& keys);
-  void compare_extra_keys(key_list copies);
+  /// Returns false if the link was lost.
+  bool compare_databases(source_link& link);
+  void compare_page(source_link& link, key_reader& reader,
+                    const key_list& keys);
+  /// For each key that differs, a clause that says how.
+  std::map<std::string, std::string> differences(source_link& link,
+                                                 const key_sample& sample);
   void note(uint64_t& counter, const std::string& key, const std::string& what);
 
-  const redis_endpoint& endpoint_;
-  redis_connection source_{source_timeout};
-  source_link& link_;
-  replay_target& target_;
-  import_report& report_;
+  link_context& context_;
   uint64_t database_ = 0;
   uint64_t port_database_ = 0;
 };

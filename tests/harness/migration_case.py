@@ -77,8 +77,10 @@ def contents(client: Any) -> dict[bytes, Any]:
 
 @unittest.skipIf(redis is None or SERVER is None, "python3-redis or redis-tools is missing")
 class MigrationCase(RedisCase):
+    keyspaces = KEYSPACES
+
     def setUp(self) -> None:
-        keyspaces = {name: x | {"replication": 1} for name, x in KEYSPACES.items()}
+        keyspaces = {name: x | {"replication": 1} for name, x in self.keyspaces.items()}
         self.cluster, ports = self.start_redis(
             1, keyspaces, **{"redis.databases": json.dumps([*KEYSPACES])}
         )

@@ -89,8 +89,8 @@ void batch_builder::add(source_command x, uint64_t now_ms) {
 
 void batch_builder::commit() {
   for (auto& x : pending_) {
-    auto stands_alone
-      = x.write.copy || x.database == write_batch::all_databases;
+    auto stands_alone = x.write.copy || x.write.is_flush()
+                        || x.database == write_batch::all_databases;
     if (stands_alone)
       flush();
     open_.writes[x.database].push_back(std::move(x.write));

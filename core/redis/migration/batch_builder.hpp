@@ -37,6 +37,14 @@ struct replayed_write {
   bool is_deletion = false;
   /// Another write, to another database, stands for the same command.
   bool is_second_part = false;
+  /// It copies a key that SCAN has found, and stands for no command.
+  bool is_scanned = false;
+
+  /// Such a write has a batch of its own.
+  bool is_flush() const {
+    return !effect.commands.empty()
+           && effect.commands.front().front() == "FLUSHDB";
+  }
 };
 
 /// The databases of a batch are independent, so they may be applied in any

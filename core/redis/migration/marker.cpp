@@ -8,37 +8,92 @@ namespace covey::core::migration {
 
 namespace {
 
-constexpr const char* marker_format = "import-1";
+constexpr const char* server_format = "import-1";
+constexpr const char* shards_format = "import-2";
+constexpr size_t marker_head_words = 6;
+constexpr size_t words_per_shard = 6;
+
+std::string spaced_numbers(std::initializer_list<uint64_t> numbers) {
+  std::string result;
+  for (auto number : numbers)
+    result += ' ' + std::to_string(number);
+  return result;
+}
 
 } // namespace
 
+bool shard_progress::has_failed_over_to(const std::string& other,
+                                        const source_status& status) const {
+  return other != node && !status.previous_id.empty()
+         && replication_id
+              == (is_scanned() ? scan_prefix : "") + status.previous_id;
+}
+
+std::vector<std::string> import_marker::layout() const {
+  std::vector<std::string> result;
+  result.reserve(shards.size());
+  for (const auto& x : shards)
+    result.push_back(x.slots);
+  return result;
+}
+
+size_t import_marker::copied_shards() const {
+  return static_cast<size_t>(
+    std::count_if(shards.begin(), shards.end(), [](const auto& x) {
+      return x.is_copied();
+    }));
+}
+
 std::string encode_marker(const import_marker& x) {
-  auto result
-    = x.owner + ' ' + marker_format + ' ' + x.mapping + ' ' + x.replication_id;
-  for (auto number : {x.sequence, static_cast<uint64_t>(x.phase),
-                      x.resume.offset, x.resume.database, x.applied, x.losses})
-    result += ' ' + std::to_string(number);
+  auto phase = static_cast<uint64_t>(x.phase);
+  if (const auto& only = x.shards.front();
+      only.slots == whole_source && !only.is_scanned())
+    return x.owner + ' ' + server_format + ' ' + x.mapping + ' '
+           + only.replication_id
+           + spaced_numbers({x.sequence, phase, only.resume.offset,
+                             only.resume.database, only.applied, x.losses});
+  auto result = x.owner + ' ' + shards_format + ' ' + x.mapping
+                + spaced_numbers({x.sequence, phase, x.losses});
+  for (const auto& shard : x.shards) {
+    for (const auto* word : {&shard.slots, &shard.node, &shard.replication_id})
+      result.append(" ").append(*word);
+    result += spaced_numbers(
+      {shard.resume.offset, shard.resume.database, shard.applied});
+  }
   return result;
 }
 
 std::optional<import_marker> decode_marker(std::string_view text) {
   std::vector<std::string> words;
-  if (!split_line(text, words) || words.size() != 10
-      || words[1] != marker_format)
+  if (!split_line(text, words))
     return std::nullopt;
-  std::vector<uint64_t> numbers;
-  for (size_t i = 4; i < words.size(); ++i) {
-    auto number = to_integer(words[i]).value_or(-1);
-    if (number < 0)
-      return std::nullopt;
-    numbers.push_back(static_cast<uint64_t>(number));
-  }
-  if (numbers[1] > static_cast<uint64_t>(import_phase::finishing))
+  if (words.size() == 10 && words[1] == server_format)
+    words
+      = {words[0],     shards_format, words[2], words[4], words[5], words[9],
+         whole_source, "-",           words[3], words[6], words[7], words[8]};
+  if (words.size() <= marker_head_words || words[1] != shards_format
+      || (words.size() - marker_head_words) % words_per_shard != 0)
     return std::nullopt;
-  return import_marker{words[0],   numbers[0],
-                       words[2],   static_cast<import_phase>(numbers[1]),
-                       words[3],   {numbers[2], numbers[3]},
-                       numbers[4], numbers[5]};
+  auto is_valid = true;
+  auto number = [&words, &is_valid](size_t i) {
+    auto parsed = to_integer(words[i]).value_or(-1);
+    is_valid = is_valid && parsed >= 0;
+    return static_cast<uint64_t>(parsed);
+  };
+  if (number(4) > static_cast<uint64_t>(import_phase::finishing))
+    return std::nullopt;
+  import_marker result{words[0],  number(3),
+                       words[2],  static_cast<import_phase>(number(4)),
+                       number(5), {}};
+  for (auto i = marker_head_words; i < words.size(); i += words_per_shard)
+    result.shards.push_back({words[i],
+                             words[i + 1],
+                             words[i + 2],
+                             {number(i + 3), number(i + 4)},
+                             number(i + 5)});
+  if (!is_valid)
+    return std::nullopt;
+  return result;
 }
 
 std::optional<import_marker>

@@ -3,14 +3,20 @@
 #include "covey/core/base/text.hpp"
 
 #include <algorithm>
-#include <set>
-#include <vector>
 
 namespace covey::core::migration {
 
 namespace {
 
-/// Leaves out empty pieces.
+std::optional<uint64_t> info_number(std::string_view text) {
+  auto number = to_integer(text).value_or(-1);
+  if (number < 0)
+    return std::nullopt;
+  return static_cast<uint64_t>(number);
+}
+
+} // namespace
+
 std::vector<std::string_view> pieces_between(std::string_view text,
                                              std::string_view separators) {
   std::vector<std::string_view> result;
@@ -23,15 +29,6 @@ std::vector<std::string_view> pieces_between(std::string_view text,
   return result;
 }
 
-std::optional<uint64_t> info_number(std::string_view text) {
-  auto number = to_integer(text).value_or(-1);
-  if (number < 0)
-    return std::nullopt;
-  return static_cast<uint64_t>(number);
-}
-
-} // namespace
-
 source_status parse_source_status(std::string_view info) {
   source_status result;
   for (auto line : pieces_between(info, "\r\n")) {
@@ -39,6 +36,19 @@ source_status parse_source_status(std::string_view info) {
     auto value = line.substr(std::min(name.size() + 1, line.size()));
     if (name == "master_repl_offset")
       result.offset = info_number(value);
+    else if (name == "master_replid")
+      result.replication_id = value;
+    else if (name == "master_replid2")
+      result.previous_id = value;
+    else if (name == "second_repl_offset")
+      result.first_own_offset = info_number(value).value_or(0);
+    else if (name == "redis_version")
+      result.has_exact_expiry
+        = info_number(value.substr(0, value.find('.'))).value_or(0) >= 7;
+    else if (name == "run_id" && !value.empty())
+      result.run_id = value;
+    else if (name.rfind("db", 0) == 0 && value.rfind("keys=", 0) == 0)
+      result.databases.insert(info_number(name.substr(2)).value_or(0));
     else if (name == "redis_mode" || name == "server_mode")
       result.is_sentinel = value == "sentinel";
     else if (name == "cluster_enabled")
@@ -84,23 +94,9 @@ bool would_displace_keys(const source_status& x) {
   return x.backlog_bytes > free_bytes + x.max_bytes / 20;
 }
 
-bool is_partial_shard(std::string_view nodes) {
-  // A line has the node's ID, address, flags, primary, four more fields, and
-  // its slots. A slot that moves is in brackets.
-  constexpr size_t first_slot = 8;
-  std::string_view own_primary;
-  std::set<std::string_view> owners;
-  for (auto line : pieces_between(nodes, "\r\n")) {
-    auto fields = pieces_between(line, " ");
-    if (fields.size() < first_slot || fields.back().front() == '[')
-      return true;
-    if (fields[2].find("myself") != std::string_view::npos)
-      own_primary = fields[3] == "-" ? fields[0] : fields[3];
-    if (fields.size() > first_slot)
-      owners.insert(fields[0]);
-  }
-  owners.erase(own_primary);
-  return own_primary.empty() || !owners.empty();
+bool is_refusal(std::string_view error) {
+  auto code = error.substr(0, error.find(' '));
+  return code == "ERR" || code == "NOPERM";
 }
 
 } // namespace covey::core::migration

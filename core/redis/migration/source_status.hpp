@@ -5,7 +5,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace covey::core::migration {
 
@@ -31,7 +34,21 @@ struct source_status {
   /// The size of the replication backlog, which only a replica activates.
   uint64_t backlog_bytes = 0;
   bool has_backlog = false;
+  /// It has PEXPIRETIME.
+  bool has_exact_expiry = false;
+  /// Changes with each start of the server.
+  std::string run_id = "unknown";
+  std::string replication_id;
+  /// Of a promoted replica: the history that it shares before that offset.
+  std::string previous_id;
+  uint64_t first_own_offset = 0;
+  /// Those that have keys.
+  std::set<uint64_t> databases;
 };
+
+/// Splits a reply, and leaves out empty pieces.
+std::vector<std::string_view> pieces_between(std::string_view text,
+                                             std::string_view separators);
 
 /// `info` is the reply to INFO, or to INFO with a section.
 source_status parse_source_status(std::string_view info);
@@ -44,8 +61,7 @@ bool would_complete_write_quorum(const source_status& x, uint64_t required);
 /// twentieth of maxmemory from the source's keys.
 bool would_displace_keys(const source_status& x);
 
-/// Whether the node that replied `nodes` to CLUSTER NODES may lack keys of its
-/// cluster.
-bool is_partial_shard(std::string_view nodes);
+/// Whether an error reply means that a retry would fail too.
+bool is_refusal(std::string_view error);
 
 } // namespace covey::core::migration

@@ -201,6 +201,8 @@ translation translate(command x, uint64_t now_ms) {
     return single(set_command(
       x[1], x[3],
       {"PXAT", held_time(name == "setex" ? "ex" : "px", x[2], now_ms)}));
+  if (name == "msetnx")
+    return single(with_tail({"MSET"}, x, 1));
   if (name == "msetex")
     return translate_msetex(x, now_ms);
   if (name == "delex")

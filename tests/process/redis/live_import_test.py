@@ -2,30 +2,20 @@
 
 import contextlib
 import json
-import os
 import signal
 import subprocess
-import tempfile
 import threading
 import time
 from typing import Any
 
 from tests.harness import skips
 from tests.harness.apps import App, require_node_packages, url
-from tests.harness.cluster import PORT_POOL, wait_until
-from tests.harness.migration_case import EXPIRY_S, MigrationCase, contents, fill_basic_types
+from tests.harness.cluster import wait_until
+from tests.harness.migration_case import EXPIRY_S, contents, fill_basic_types
 from tests.harness.programs import BIN
 from tests.harness.redis_case import redis
 from tests.harness.redis_servers import REDIS_8, SERVER, VALKEY
-
-
-def port_of(client: Any) -> int:
-    return int(client.connection_pool.connection_kwargs["port"])
-
-
-def run(client: Any, *commands: str) -> None:
-    for command in commands:
-        client.execute_command(*command.split())
+from tests.harness.replay_case import ReplayCase, port_of, run
 
 
 def write_in_many_ways(server: Any) -> None:
@@ -35,15 +25,6 @@ def write_in_many_ways(server: Any) -> None:
     run(server, "SADD set 1 2 3", "SPOP set", "ZADD z 1 a", f"EXPIREAT z {EXPIRY_S} NX")
     run(server, "SET kept v PX 500", "PERSIST kept", "PUBLISH channel message")
     server.eval("redis.call('incr', 'n'); redis.call('select', 1); redis.call('incr', 'n')", 0)
-
-
-class ReplayCase(MigrationCase):
-    def replay(self, *arguments: Any) -> Any:
-        return self.cluster.covey("import", "--redis-port", self.port, *arguments)
-
-    def assert_copied(self, server: Any) -> None:
-        self.assert_holds(self.default, contents(server))
-        self.assert_holds(self.db1, contents(self.connect(port_of(server), 1)))
 
 
 class AppendOnlyTest(ReplayCase):
@@ -94,38 +75,6 @@ class AppendOnlyTest(ReplayCase):
 
 
 class FollowTest(ReplayCase):
-    def source(self, program: Any = SERVER, diskless: str = "yes") -> Any:
-        if not os.path.exists(program):
-            self.skipTest("run make redis-servers")
-        self.server = self.start_server(program)
-        self.url = url(port_of(self.server))
-        run(self.server, f"CONFIG SET repl-diskless-sync {diskless} repl-diskless-sync-delay 0")
-        run(self.server, "CONFIG SET repl-backlog-size 64mb")
-        return self.server
-
-    def follow(self) -> Any:
-        log = tempfile.NamedTemporaryFile(dir=self.home)
-        self.addCleanup(log.close)
-        node = "--node", self.cluster["n1"].address, "--redis-port", str(self.port)
-        command = [BIN / "covey", "import", self.url, "--follow", *node]
-        process = subprocess.Popen(command, stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-
-        def follows() -> bool:
-            with open(log.name) as said:
-                text = said.read()
-            self.assertIsNone(process.poll(), text)
-            return "following" in text
-
-        wait_until(follows, 60, "the import follows")
-        return process
-
-    def finish(self, code: int = 0) -> Any:
-        outcome = self.replay(self.url, "--finish", "--verify")
-        self.assert_says(outcome, code, " 0 different", "finished with")
-        return outcome
-
     def test_writes_of_many_kinds_after_a_transfer_from_disk(self) -> None:
         server = self.source(diskless="no")
         fill_basic_types(server)
@@ -258,31 +207,22 @@ class FollowTest(ReplayCase):
             wait_until(lambda: server.incr("n") and process.poll() is not None, 60, "the import")
             self.assertIn("lacks any writes since", process.communicate()[1])
 
-    def test_a_sentinel_and_an_unwanted_shard_are_refused(self) -> None:
+    def test_a_sentinel_is_refused_and_a_single_shard_is_named(self) -> None:
         (self.home / "sentinel.conf").touch()
         sentinel = self.start_server(SERVER, str(self.home / "sentinel.conf"), "--sentinel")
         self.assert_says(self.replay(url(port_of(sentinel))), 2, "is a Sentinel")
-        shards, buses = [], [str(int(PORT_POOL.take())) for _ in range(2)]
-        for bus in buses:
-            options = f"--cluster-enabled yes --cluster-port {bus} --cluster-config-file {bus}"
-            shards.append(self.start_server(SERVER, *options.split()))
-        first, second = shards
-        run(first, "CLUSTER ADDSLOTSRANGE 0 8191", "CONFIG SET repl-diskless-sync-delay 0")
-        run(second, "CLUSTER ADDSLOTSRANGE 8192 16383")
-        run(first, f"CLUSTER MEET 127.0.0.1 {port_of(second)} {buses[1]}")
-        wait_until(lambda: b"state:ok" in first.execute_command("CLUSTER", "INFO"), 60, "a cluster")
+        first, _ = self.cluster_source(2)
         writes = first.pipeline(transaction=False)
         for i in range(600):
             writes.set(f"key{i}", i)
         writes.execute(raise_on_error=False)
-        self.assert_says(self.replay(url(port_of(first))), 2, "--one-shard")
-        self.assertEqual(self.default.dbsize(), 0)
         self.assert_says(self.replay(url(port_of(first)), "--one-shard"), 0, "lacks the other")
         self.assertEqual(self.default.dbsize(), first.dbsize())
         # The server may not yet have noticed the end of the process that sent its snapshot.
         wait_until(lambda: not first.info()["rdb_bgsave_in_progress"], 60, "the snapshot's end")
         first.save()
-        self.assert_says(self.cluster.covey("import", self.home / "dump.rdb"), 0, "one shard")
+        (file,) = self.home.glob("*.rdb")
+        self.assert_says(self.cluster.covey("import", file), 0, "one shard")
 
     def test_only_a_database_without_imported_writes_can_get_new_options(self) -> None:
         server = self.source()

@@ -6,6 +6,7 @@
 #include "covey/core/redis/migration/aof_manifest.hpp"
 #include "covey/core/redis/migration/database_mapping.hpp"
 #include "covey/core/redis/migration/marker.hpp"
+#include "covey/core/redis/migration/notifications.hpp"
 #include "covey/core/redis/migration/slot_coverage.hpp"
 #include "covey/core/redis/migration/source_status.hpp"
 
@@ -98,11 +99,15 @@ CAF_TEST(commands are read from any pieces) {
 
 CAF_TEST(the newest marker counts unless a copy is incomplete) {
   import_marker old{"1", 1, "m", import_phase::copying};
-  import_marker next{"1", 2, "m", import_phase::following, "id", {7, 3}, 9, 4};
+  import_marker next{"1", 2,
+                     "m", import_phase::following,
+                     4,   {{whole_source, "-", "id", {7, 3}, 9}}};
   auto text = encode_marker(next);
+  CAF_CHECK_EQUAL(text, "1 import-1 m id 2 1 7 3 9 4");
   CAF_CHECK_EQUAL(encode_marker(decode_marker(text).value()), text);
   auto whole = combine_markers({next, old}).value();
-  CAF_CHECK(whole.phase == import_phase::copying && whole.resume.offset == 7);
+  CAF_CHECK(whole.phase == import_phase::copying
+            && whole.shards[0].resume.offset == 7);
 }
 
 CAF_TEST(the mapping in a marker of any release can be read) {
@@ -162,16 +167,60 @@ CAF_TEST(an import must not be the replica that lets a source accept writes) {
   CAF_CHECK_EQUAL(harmful_settings(3, replica + importer + importer), "23");
 }
 
+bool is_partial(const std::string& nodes) {
+  return is_partial_shard(parse_cluster_nodes(nodes));
+}
+
+CAF_TEST(a marker has a position for each shard) {
+  const std::string text
+    = "1 import-2 m 2 0 4 0-9,20 a id 7 0 9 10-19 - ? 0 0 0";
+  auto x = decode_marker(text).value();
+  CAF_CHECK_EQUAL(encode_marker(x), text);
+  CAF_CHECK_EQUAL(x.copied_shards(), 1u);
+  CAF_CHECK(!decode_marker(text + " 1") && !decode_marker(text + "x"));
+  auto heir = parse_source_status("master_replid2:id");
+  CAF_CHECK(x.shards[0].has_failed_over_to("b", heir));
+  CAF_CHECK(!x.shards[0].has_failed_over_to("a", heir));
+  CAF_CHECK(!x.shards[0].has_failed_over_to("b", {}));
+}
+
+CAF_TEST(a shard is followed while its primary keeps exactly its slots) {
+  auto nodes = parse_cluster_nodes(
+    "b h:1@2,,shard-id=x master - 0 0 1 connected 10-19 21-16383\n"
+    "a ::1:3@4,name myself,master - 0 0 2 connected 0-9 20\n");
+  CAF_CHECK_EQUAL(shard_layout(nodes), (command{"0-9,20", "10-19,21-16383"}));
+  CAF_CHECK(shard_layout({nodes[0]}).empty() && nodes[0].hostname.empty());
+  CAF_CHECK(nodes[1].ip == "::1" && nodes[1].port == 3
+            && nodes[1].hostname == "name");
+  CAF_CHECK(role_in_shard(nodes, "0-9,20") == shard_role::primary);
+  CAF_CHECK(role_in_shard(nodes, "0-9") == shard_role::resharded);
+  CAF_CHECK(role_in_shard(nodes, "10-19") == shard_role::deposed);
+  nodes[0].is_failing = true;
+  CAF_CHECK(role_in_shard(nodes, "0-9,20") == shard_role::deposed);
+  CAF_CHECK(shard_slots{"3300"}.is_foreign_write({"RESTORE-ASKING", "a"}));
+  CAF_CHECK(!shard_slots{"3300"}.is_foreign_write({"RESTORE-ASKING", "b"}));
+}
+
+CAF_TEST(both kinds of notification name a key) {
+  CAF_CHECK_EQUAL(
+    parse_notification("__keyspace@0__:a__:b", "set").value().name, "a__:b");
+  auto x = parse_notification("__keyevent@12__:del", "k").value();
+  CAF_CHECK(x.database == 12 && x.name == "k");
+  CAF_CHECK(!parse_notification("__keyevent@x__:del", "k"));
+  CAF_CHECK(notifies_of_all_keys("AE") && notifies_of_all_keys("g$lshzxetK"));
+  CAF_CHECK(!notifies_of_all_keys("A") && !notifies_of_all_keys("xE"));
+}
+
 CAF_TEST(a cluster node has all keys only if no other shard has a slot) {
   const std::string other = "b h:1@2 master - 0 0 1 connected";
   const std::string self = "\na h:3@4 myself,master - 0 0 2 connected";
   const std::string replica = "\nc h:5@6 myself,slave b 0 0 1 connected\n";
-  CAF_CHECK(!is_partial_shard(other + self + " 0-16383\n"));
-  CAF_CHECK(!is_partial_shard(other + " 0-16383" + replica));
-  CAF_CHECK(is_partial_shard(other + " 0" + self + " 1-16383\n"));
-  CAF_CHECK(is_partial_shard(other + " 0-16383" + self));
-  CAF_CHECK(is_partial_shard(other + self + " 0-16383 [7->-b]\n"));
-  CAF_CHECK(is_partial_shard(""));
+  CAF_CHECK(!is_partial(other + self + " 0-16383\n"));
+  CAF_CHECK(!is_partial(other + " 0-16383" + replica));
+  CAF_CHECK(is_partial(other + " 0" + self + " 1-16383\n"));
+  CAF_CHECK(is_partial(other + " 0-16383" + self));
+  CAF_CHECK(is_partial(other + self + " 0-16383 [7->-b]\n"));
+  CAF_CHECK(is_partial(""));
 }
 
 CAF_TEST(keys that avoid a wide range of slots suggest one shard) {

@@ -1,0 +1,52 @@
+// Lists and reads the keys of one database of a running source.
+
+#pragma once
+
+#include "covey/client/migration/source_link.hpp"
+#include "covey/core/redis/migration/comparison.hpp"
+
+namespace covey::client {
+
+/// Keys of a source with their values.
+struct key_sample {
+  key_list keys;
+  std::vector<core::migration::dumped_key> values{};
+  /// The source's time and replication offset after the last key.
+  uint64_t now_ms = 0;
+  uint64_t offset = 0;
+};
+
+/// After a failure, or once the link has been lost, nothing more is passed on.
+class key_reader {
+public:
+  using page_consumer = std::function<void(const key_list&)>;
+
+  /// The arguments outlive the reader.
+  key_reader(link_context& context, source_link& link, uint64_t database)
+    : context_(context), link_(link), database_(database) {}
+
+  /// Passes on the shard's keys that the source has. A page may be empty.
+  void list(const page_consumer& consume);
+  /// As `list`, for those that only covey has.
+  void list_surplus(const page_consumer& consume);
+  /// Reads in groups of bounded size. Returns the keys that are too large.
+  key_list read(const key_list& keys,
+                const std::function<void(key_sample)>& consume);
+  /// Reads a key at exactly the sample's offset, if the link uses offsets.
+  std::optional<key_sample> read_atomically(const std::string& key);
+  bool ok();
+
+private:
+  /// Empty after a failure, which drops the link or stops the import.
+  target_port::replies ask(const std::vector<redis_command>& commands);
+  std::optional<key_sample> dump(key_list keys, bool is_atomic);
+
+  link_context& context_;
+  source_link& link_;
+  uint64_t database_;
+};
+
+/// From the replies to DUMP and to PEXPIRETIME. Takes the payload.
+core::migration::dumped_key dumped(core::reply& payload, int64_t expiry_ms);
+
+} // namespace covey::client

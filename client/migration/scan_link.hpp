@@ -1,0 +1,38 @@
+// Follows a server that refuses PSYNC: copies the keys that SCAN finds, and
+// copies a key again when a keyspace notification names it.
+
+#pragma once
+
+#include "covey/client/migration/key_reader.hpp"
+
+namespace covey::client {
+
+/// Notifications have no position, so each connection copies all keys.
+class scan_link final : public source_link {
+public:
+  using source_link::source_link;
+
+  void poll(std::chrono::milliseconds wait) override;
+  void advance_to(uint64_t offset, std::set<std::string>& keys) override;
+  std::optional<uint64_t> applied() const override {
+    return std::nullopt;
+  }
+
+private:
+  void synchronize() override;
+  void subscribe();
+  void copy_database(uint64_t database, bool may_have_surplus);
+  /// Gives the keys the state that they now have on the source.
+  void copy(uint64_t database, const key_list& keys, bool is_scanned);
+  /// Reads a bounded number of notifications, copies their keys, and removes
+  /// these from `unchanged`.
+  void copy_changes(std::chrono::milliseconds wait,
+                    std::set<std::string>& unchanged);
+  void ping();
+
+  /// The reply to a PING follows the notifications of all earlier writes.
+  uint64_t pings_ = 0;
+  uint64_t pongs_ = 0;
+};
+
+} // namespace covey::client

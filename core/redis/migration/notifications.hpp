@@ -1,0 +1,27 @@
+// What the keyspace notifications of a source tell an import.
+
+#pragma once
+
+#include "covey/core/redis/migration/batch_builder.hpp"
+#include "covey/core/redis/migration/comparison.hpp"
+
+namespace covey::core::migration {
+
+inline constexpr const char* notification_pattern = "__key*@*__:*";
+
+struct changed_key {
+  uint64_t database = 0;
+  std::string name;
+};
+
+/// Reads a keyspace or a keyevent notification; nothing for other messages.
+std::optional<changed_key> parse_notification(std::string_view channel,
+                                              std::string_view message);
+
+/// The write that gives `key` the state that was read from the source.
+replayed_write copying_write(const std::string& key, dumped_key state);
+
+/// Whether this value of notify-keyspace-events covers all types and events.
+bool notifies_of_all_keys(std::string_view setting);
+
+} // namespace covey::core::migration
