@@ -71,7 +71,7 @@ foreach(long released_data:50 join:85 quotas:85 purge:80 batches:75 forming:70 l
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30
         linearizable_native:30 workers:30 redis_migration:30 hints:25 startup:25 redis:25 cache:25 backup:25
-        live_import:50 full_disk:25 requests:25)
+        live_import:50 cluster_import:90 full_disk:25 requests:25)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)
@@ -88,7 +88,7 @@ covey_slow_tests(process.release_from_git_history process.conversion process.reg
   process.upgrade_backup)
 # The longest scenarios, and those that leave little of the machine to other tests.
 foreach(name archive_faults archive_retention archive_tools
-        autoscale availability balance batches clocks data_centres disaster durability dynamodb_faults
+        autoscale availability balance batches clocks cluster_import data_centres disaster durability dynamodb_faults
         dynamodb_regions failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
         linearizable_recovery linearizable_redis load_split long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
