@@ -25,7 +25,7 @@ import checkout  # noqa: F401
 from tables import Table
 from tests.harness import memcached
 from tests.harness.cache_apps import APPLICATIONS, replace_values, running_applications
-from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.cluster import Cluster, wait_until
 from tests.harness.node import is_listening
 
 FAULTS = {"kill": signal.SIGKILL, "pause": signal.SIGSTOP, "restart": signal.SIGTERM}
@@ -35,8 +35,8 @@ SETTLE_SECONDS = 5
 class MemcachedServer:
     """Has the few methods of a covey node that a fault needs."""
 
-    def __init__(self) -> None:
-        self.knobs = {"memcached.port": PORT_POOL.take()}
+    def __init__(self, port: int) -> None:
+        self.knobs = {"memcached.port": port}
         self.start()
 
     def start(self) -> None:
@@ -53,9 +53,9 @@ class MemcachedServer:
 
 
 @contextlib.contextmanager
-def memcached_servers() -> Iterator[list[Any]]:
+def memcached_servers(ports: list[int]) -> Iterator[list[Any]]:
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(contextlib.closing(MemcachedServer())) for _ in range(3)]
+        yield [stack.enter_context(contextlib.closing(MemcachedServer(x))) for x in ports]
 
 
 @contextlib.contextmanager
@@ -96,7 +96,7 @@ def run_fault(servers: list[Any], fault: str, listed: int, pause: float) -> tupl
         time.sleep(SETTLE_SECONDS)
         for x in applications:
             x.read_all()
-        return [x.stale_reads for x in applications], recovery.result()
+        return [len(x.stale_reads) for x in applications], recovery.result()
 
 
 def main() -> int:
@@ -111,7 +111,8 @@ def main() -> int:
         print(f"{fault} with {listed} of 3 addresses", file=sys.stderr)
         with covey_nodes() as servers:
             ours, seconds = run_fault(servers, fault, listed, options.pause)
-        with memcached_servers() as servers:
+        # With the same ports, the libraries send each key to the same server.
+        with memcached_servers([*map(memcached.port_of, servers)]) as servers:
             pairs = list(zip(ours, run_fault(servers, fault, listed, options.pause)[0]))
         is_worse = is_worse or any(x > y for x, y in pairs)
         cells = [f"{x} / {y}" for x, y in pairs]

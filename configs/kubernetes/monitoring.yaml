@@ -308,7 +308,7 @@ spec:
             }} of its size quota
         expr: |-
           max by (cluster, keyspace) (
-            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0)
+            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0 unless covey_keyspace_evicts == 1)
             * on (job, instance) group_left (cluster) covey_node_info) > 0.8 < 1
         for: 15m
         labels:

@@ -45,7 +45,9 @@ def check_pylibmc(client: Any) -> None:
         True,
     )
     assert (client.delete("l2"), client.delete("l2")) == (True, False)
-    assert client.set("l3", "gone", time=-1) and client.get("l3") is None
+    # In the binary protocol, memcached keeps such an item. Only it has this statistic.
+    if int(client.get_stats()[0][1]["connection_structures"]) == 0:
+        assert client.set("l3", "gone", time=-1) and client.get("l3") is None
     assert all(x["version"].startswith(b"1.6") for _, x in client.get_stats())
 
 

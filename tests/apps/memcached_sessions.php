@@ -25,22 +25,33 @@ function request(string $id, ?string $value): string
 }
 
 // The session is locked with `add` while it is open.
-$client = new Memcached();
-$client->addServer(...explode(":", $argv[1]));
+function is_locked(array $servers): bool
+{
+    foreach ($servers as $server) {
+        $client = new Memcached();
+        $client->addServer(...explode(":", $server));
+        if ($client->get("memc.sess.key.lock.first") !== false) {
+            return true;
+        }
+    }
+    return false;
+}
+
 session_id("first");
 session_start();
 $_SESSION["value"] = "cart";
-$was_locked = $client->get("memc.sess.key.lock.first") !== false;
+$was_locked = is_locked(array_slice($argv, 1));
 session_write_close();
-if (!$was_locked || $client->get("memc.sess.key.lock.first") !== false || request("first", null) !== "cart") {
+if (!$was_locked || is_locked(array_slice($argv, 1)) || request("first", null) !== "cart") {
     fwrite(STDERR, "the session was not locked, unlocked or stored\n");
     exit(1);
 }
 
 while ($line = fgets(STDIN)) {
     $words = explode(" ", trim($line));
-    if (isset($words[1])) {
-        request($words[0], $words[1]);
+    $found = request($words[0], $words[1] ?? null);
+    if (isset($words[1]) && !str_starts_with($found, "failed")) {
+        $found = request($words[0], null);
     }
-    fwrite(STDOUT, request($words[0], null) . "\n");
+    fwrite(STDOUT, "$found\n");
 }

@@ -12,8 +12,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.apps import INTERPRETERS, SOURCES
 
+PYTHON_LIBRARIES = "pymemcache", "pylibmc", "pylibmc-binary", "django"
 APPLICATIONS = {
-    **{x: ["memcached_python.py", x] for x in ("pymemcache", "pylibmc", "pylibmc-binary", "django")},
+    **{x: ["memcached_python.py", x] for x in PYTHON_LIBRARIES},
     "rails": ["memcached_dalli.rb"],
     "php": ["memcached_sessions.php"],
 }
@@ -26,7 +27,9 @@ class Application:
         source, servers = SOURCES / file, [f"127.0.0.1:{x}" for x in ports]
         self.name = name
         self.keys = [f"{name}{i}" for i in range(KEYS)]
-        self.stale_reads = 0
+        self.stale_reads: list[str] = []
+        # PHP does not try to write a session that it cannot lock.
+        self.unwritten: set[str] = set()
         self.process = subprocess.Popen(
             [*INTERPRETERS[source.suffix], source, *arguments, *servers],
             stdin=subprocess.PIPE,
@@ -45,11 +48,14 @@ class Application:
     def replace_all(self) -> None:
         """Overwrites or deletes each key once, and ignores failures."""
         for i, key in enumerate(self.keys):
-            self.stale_reads += self.ask(key, "new" if i % 2 else "-") == "old"
+            if (found := self.ask(key, "new" if i % 2 else "-")) == "old":
+                self.stale_reads.append(key)
+            elif found == "failed to start the session":
+                self.unwritten.add(key)
         self.read_all()
 
     def read_all(self) -> None:
-        self.stale_reads += [*map(self.ask, self.keys)].count("old")
+        self.stale_reads += [x for x in self.keys if self.ask(x) == "old"]
 
     def close(self) -> None:
         self.process.kill()

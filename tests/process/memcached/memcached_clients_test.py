@@ -51,7 +51,7 @@ class ClientsTest(MemcachedCase):
                 cluster.wait_until_whole()
                 for x in running:
                     x.read_all()
-                    self.assertEqual(x.stale_reads, 0, x.name)
+                    self.assertEqual(set(x.stale_reads) - x.unwritten, set())
             cluster.kill_all()
 
     def test_a_linearizable_keyspace_loses_nothing(self) -> None:
