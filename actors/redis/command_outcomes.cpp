@@ -11,7 +11,9 @@ namespace {
 void count_lookups(const core::command_spec& spec, const core::reply& result,
                    core::port_statistics& out) {
   using kind = core::reply::kind;
-  if (!result.items.empty() && spec.name == "mget") {
+  // As with MGET, the reply has one item for each key.
+  if (!result.items.empty() && spec.keys.last == -1
+      && spec.has(flag::array_reply) && spec.has(flag::returns_reads)) {
     for (const auto& x : result.items)
       count_lookups(spec, x, out);
     return;

@@ -1,8 +1,8 @@
 #include "covey/core/linearizable/leader_rows.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
-#include "covey/core/linearizable/eviction/data_size.hpp"
 #include "covey/core/linearizable/feed/feed_recorder.hpp"
+#include "covey/core/linearizable/rows/data_size.hpp"
 
 #include <utility>
 

@@ -41,7 +41,7 @@ core_rule cluster/changes     'flow|raft|cluster/(access|ring|gossip|rebalancing
 core_rule cluster/scaling     'cluster/(ring|changes)'
 
 # The policies know no protocol, and do not know each other.
-core_rule cache                     'values|cluster/ring'
+core_rule cache                     'values|cluster/(ring|changes|gossip)'
 core_rule leaderless                'values|cluster/ring'
 core_rule leaderless/records        'cluster/ring'
 core_rule leaderless/quorums        'cluster/ring|leaderless/records'

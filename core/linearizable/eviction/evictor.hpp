@@ -3,9 +3,9 @@
 
 #pragma once
 
-#include "covey/core/linearizable/eviction/data_size.hpp"
 #include "covey/core/linearizable/eviction/victim_sampler.hpp"
 #include "covey/core/linearizable/row_sweeper.hpp"
+#include "covey/core/linearizable/rows/data_size.hpp"
 
 #include <utility>
 

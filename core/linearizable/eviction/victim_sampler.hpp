@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/linearizable/eviction/use_table.hpp"
 #include "covey/core/linearizable/leader_rows.hpp"
+#include "covey/core/linearizable/rows/use_table.hpp"
 
 namespace covey::core {
 

@@ -1,8 +1,8 @@
 #include "covey/core/linearizable/rows/database.hpp"
 
-#include "covey/core/linearizable/eviction/data_size.hpp"
-#include "covey/core/linearizable/eviction/use_table.hpp"
+#include "covey/core/linearizable/rows/data_size.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
+#include "covey/core/linearizable/rows/use_table.hpp"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "covey/core/linearizable/eviction/use_table.hpp"
+#include "covey/core/linearizable/rows/use_table.hpp"
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/base/hash.hpp"

@@ -1,4 +1,4 @@
-#include "covey/core/linearizable/eviction/data_size.hpp"
+#include "covey/core/linearizable/rows/data_size.hpp"
 
 #include "covey/core/linearizable/rows/row_format.hpp"
 
