@@ -63,7 +63,9 @@ def look_aside(port: int, requests: list[int], seconds: float = 0) -> tuple[floa
     with Connection(port) as connection:
         for start in range(0, len(requests), BATCH):
             keys = [f"key:{x:06}" for x in requests[start : start + BATCH]]
-            missed = {x for x, found in zip(keys, connection.run(["MGET", *keys])) if found == "$-1"}
+            missed = {
+                x for x, found in zip(keys, connection.run(["MGET", *keys])) if found == "$-1"
+            }
             connection.run_pipeline([["SET", x, VALUE] for x in missed])
             hits += len(keys) - len(missed) if start >= len(requests) // 2 else 0
             time.sleep(max(began + seconds * start / len(requests) - time.monotonic(), 0))

@@ -12,6 +12,8 @@ constexpr size_t swept_buckets_per_tick = 8192;
 /// A lease that has ended is probably renewed within this time, if at all.
 constexpr uint64_t lease_renewal_us = 1'000'000;
 
+/// Few clients time out sooner.
+constexpr uint64_t min_pause_us = 1'000'000;
 /// A worker has read what arrived during a pause within this time.
 constexpr uint64_t resumption_us = 250'000;
 
@@ -36,7 +38,11 @@ void cache_access::refresh() {
     view_ = cache_->newest_view(*node_);
   if (view_->keyspaces.empty())
     return;
-  if (last_us != 0 && now_us_ > last_us + settings().timeout_us * 4 / 3
+  // A further delay may keep the worker from reading its sockets.
+  auto pause_us = last_us < resuming_until_us_
+                    ? resumption_us / 2
+                    : std::max(settings().timeout_us, min_pause_us);
+  if (last_us != 0 && now_us_ > last_us + pause_us
       && view_->cluster->members() > 1)
     resuming_until_us_ = now_us_ + resumption_us;
   const auto& clocks = node_->cluster.clocks;
@@ -114,7 +120,6 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
                                          const core::cache_request& x,
                                          uint64_t random) {
   using kind = core::cache_request::kind;
-  using delay = core::item_origin::delay;
   core::cache_result result;
   auto run = [&](const core::cache_request& body, core::item_origin origin) {
     visit(ks, op.slot, op.key, origin, [&](core::item_access& key) {
@@ -126,7 +131,7 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
     result.bytes = encode(core::reply::ok());
   } else if (x.what == kind::invalidate) {
     if (auto write = core::decode_cache_request(x.payload))
-      run(*write, {0, delay::failed});
+      run(*write, {0, true});
     result = {};
   } else if (x.what == kind::scan) {
     result.bytes = encode(scan(ks, x));
@@ -138,8 +143,7 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
   } else {
     auto source = x.what == kind::item_call ? x.expected.value_or(0) : 0;
     run(x, {static_cast<core::item_source>(source <= core::max_members ? source
-                                                                       : 0),
-            x.may_be_late ? delay::possible : delay::none});
+                                                                       : 0)});
   }
   return result;
 }

@@ -40,6 +40,9 @@ public:
   uint64_t now_us() const {
     return now_us_;
   }
+  bool has_lease() const {
+    return now_us_ < lease_end_us_;
+  }
   slot_state state_of(const cache_keyspace& ks, uint16_t slot) const;
   /// Whether no former owner can still serve one of this node's slots.
   bool has_taken_over(const cache_keyspace& ks) const;

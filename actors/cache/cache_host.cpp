@@ -11,6 +11,8 @@ constexpr size_t max_held_cache_requests = 100'000;
 /// A link responds by the deadline; this covers the restart of a link.
 constexpr uint64_t lost_response_us = 1'000'000;
 constexpr uint64_t invalidation_timeout_us = 30'000'000;
+/// A node accepts clients a moment before its peers have connected.
+constexpr uint64_t first_connection_us = 2'000'000;
 constexpr size_t invalidations_per_batch = 1024;
 
 } // namespace
@@ -40,16 +42,9 @@ void cache_host_state::dispatch(request&& x) {
   // Removing an item is safe at any time, and needs no lease.
   if (body->what == owner_request::invalidate && ks != nullptr)
     return respond(x, execute(x, *body, *ks));
-  if (x.client && body->what == owner_request::item_call) {
-    if (body->is_read) {
-      x.miss_at_us = std::min(x.miss_at_us,
-                              cache_->now_us() + cache_->settings().timeout_us);
-    } else if (!body->may_be_late && cache_->has_just_resumed()) {
-      body->may_be_late = true;
-      x.op.as<replica_cache>().request = encode(*body);
-      return dispatch(std::move(x));
-    }
-  }
+  if (x.client && body->what == owner_request::item_call && body->is_read)
+    x.miss_at_us = std::min(x.miss_at_us,
+                            cache_->now_us() + cache_->settings().timeout_us);
   if (std::min(x.op.deadline_us, x.miss_at_us) < cache_->now_us())
     return refuse(x, errc::unavailable,
                   "the owner of the key's slot was not ready in time; retry, "
@@ -128,17 +123,23 @@ replica_answer cache_host_state::execute(const request& x,
 }
 
 void cache_host_state::forward(request&& x, core::member_index owner) {
+  x.owner = owner;
   auto link = links_.find(owner);
+  if (link == links_.end() && x.client
+      && cache_->now_us() < connecting_until_us_
+      && node_->cluster.peers[owner].health == 0)
+    return hold(std::move(x));
   // A miss now is better than a hit that may never come.
   if (link == links_.end()
       || (x.verb == client_verb::get && node_->cluster.peers[owner].health != 0
           && !is_responding(owner)))
-    return refuse(
-      x, errc::unavailable,
-      cache_->view().cluster->at(owner).name
-        + " owns the key's slot and is unreachable; retry in a few seconds, or "
-          "run 'covey remove --force' if most members are lost");
-  x.owner = owner;
+    return refuse(x, errc::unavailable,
+                  cache_->view().cluster->at(owner).name
+                    + " owns the key's slot and is unreachable; "
+                    + (can_fail_over(*node_, cache_->view().cluster->epoch())
+                         ? "retry in a few seconds"
+                         : "start the missing members, or run 'covey remove "
+                           "--force' if they are lost"));
   ticket id;
   auto op = x.op;
   *forwarded_.add(id) = std::move(x);
@@ -167,33 +168,40 @@ void cache_host_state::invalidate(const request& x) {
   if (!body || !body->is_on_key() || body->is_read || ks == nullptr)
     return;
   auto owner = ks->slots.at(x.op.slot).owner;
-  if (owner == node_->self) {
+  if (owner == node_->self)
     execute(x, {owner_request::invalidate, x.op.payload()}, *ks);
-  } else if (x.client) {
-    failed_writes_.add(owner, {x.op.keyspace, x.op.slot, x.op.key.str(),
-                               core::invalidation_of(x.op.payload())});
-    // It must precede the client's next write of the key.
-    send_invalidations(owner);
-  }
+  if (!x.client)
+    return;
+  failed_writes_.add(owner, {x.op.keyspace, x.op.slot, x.op.key.str(),
+                             core::invalidation_of(x.op.payload())});
+  // It must precede the client's next write of the key.
+  send_invalidations(owner);
 }
 
 void cache_host_state::send_invalidations(core::member_index owner) {
   const auto& member = cache_->view().cluster->at(owner);
-  // A member that loses its slots drops their items.
-  auto is_obsolete
+  auto has_lost_slots
     = member.is_cache_suspended || member.state == core::member_state::removed;
-  auto is_linked = links_.count(owner) != 0;
-  if (!is_obsolete && !is_linked)
+  // Without a lease, this node may not know that its slots have moved.
+  auto is_reachable
+    = owner == node_->self ? cache_->has_lease() : links_.count(owner) != 0;
+  if (!has_lost_slots && !is_reachable)
     return;
-  auto writes = failed_writes_.take(owner, invalidations_per_batch);
-  for (size_t i = 0; i < writes.size() && is_linked; ++i) {
+  for (auto& write : failed_writes_.take(owner, invalidations_per_batch)) {
+    const auto* ks = cache_->view().find(write.keyspace);
+    auto to = ks != nullptr && !write.key.empty()
+                ? ks->slots.at(write.slot).owner
+                : owner;
+    // This node has applied it already, or has taken the slot over since.
+    if (to == node_->self || (to == owner && !is_reachable))
+      continue;
     request x;
-    x.op.emplace<replica_cache>().request = std::move(writes[i].request);
-    x.op.keyspace = writes[i].keyspace;
-    x.op.slot = writes[i].slot;
-    x.op.key = writes[i].key;
+    x.op.emplace<replica_cache>().request = std::move(write.request);
+    x.op.keyspace = write.keyspace;
+    x.op.slot = write.slot;
+    x.op.key = write.key;
     x.op.deadline_us = cache_->now_us() + invalidation_timeout_us;
-    forward(std::move(x), owner);
+    forward(std::move(x), to);
   }
 }
 
@@ -306,6 +314,7 @@ cache_host_state::start(const cache_host_config& config,
   node_ = node;
   random_.seed(config.seed);
   cache_.emplace(node, config.cache);
+  connecting_until_us_ = node->wall_us() + first_connection_us;
   if (node->worker.index == 0) {
     lease_.emplace(node, config.cache);
     failover_.emplace(self_, node, config.cache, config.keeper);
@@ -313,6 +322,9 @@ cache_host_state::start(const cache_host_config& config,
   return {
     [this](client_ops& batch) {
       cache_->refresh();
+      // No read may overtake the invalidations that a new epoch has released.
+      if (cache_->view().cluster->at(node_->self).is_cache_suspended)
+        send_invalidations(node_->self);
       for (auto& op : batch.ops)
         add(op, batch.from);
       recycle(batch.ops);

@@ -92,6 +92,7 @@ private:
   std::optional<cache_failover> failover_;
   core::failed_writes failed_writes_;
   std::mt19937_64 random_;
+  uint64_t connecting_until_us_ = 0;
   std::map<core::member_index, connections> links_;
   request_table<request> forwarded_;
   std::vector<request> held_;

@@ -16,6 +16,16 @@ bool confirms(const node_context& node, const core::epoch_id& x) {
   return !node.disk.lost && node.cluster.voted_epoch <= x.number;
 }
 
+size_t count_voters(const node_context& node, const core::epoch& current,
+                    bool are_reachable) {
+  size_t result = 0;
+  for (size_t m = 0; m < current.members.size(); ++m)
+    if (core::votes(current.members[m])
+        && (m == node.self || node.cluster.peers[m].up) == are_reachable)
+      ++result;
+  return result;
+}
+
 } // namespace
 
 replica_answer confirmation(const node_context& node, const core::epoch_id& x) {
@@ -29,12 +39,12 @@ replica_answer confirmation(const node_context& node, const core::epoch_id& x) {
 }
 
 bool can_get_lease(const node_context& node, const core::epoch& current) {
-  size_t reachable = 0;
-  for (size_t m = 0; m < current.members.size(); ++m)
-    if (core::votes(current.members[m])
-        && (m == node.self || node.cluster.peers[m].up))
-      ++reachable;
-  return reachable >= core::confirmations_needed(current);
+  return count_voters(node, current, true)
+         >= core::confirmations_needed(current);
+}
+
+bool can_fail_over(const node_context& node, const core::epoch& current) {
+  return count_voters(node, current, true) > count_voters(node, current, false);
 }
 
 std::optional<replica_op> lease_keeper::next_request(const core::epoch& current,

@@ -19,6 +19,8 @@ replica_answer confirmation(const node_context& node, const core::epoch_id& x);
 
 /// Whether this node is connected to enough voters to get a lease.
 bool can_get_lease(const node_context& node, const core::epoch& current);
+/// Likewise to commit an epoch.
+bool can_fail_over(const node_context& node, const core::epoch& current);
 
 /// A node has one, in the cache host of its first worker.
 class lease_keeper {

@@ -153,6 +153,12 @@ void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
       errc::unavailable, "some members have not reported their versions yet"));
     return;
   }
+  if (const auto* x = std::get_if<core::suspend_cache_owners>(&what.change);
+      x != nullptr && x->is_suspended && awaits_rollback_) {
+    done.deliver(
+      epoch_failure(errc::unavailable, "a rollback has been prepared"));
+    return;
+  }
   const auto& newest = store_.newest();
   auto made = core::make_next(*newest, what.change, is_upgraded(what.change));
   if (!made.next || what.dry_run) {

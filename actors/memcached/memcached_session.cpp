@@ -18,6 +18,12 @@ using protocol::status;
 /// For a client that has not logged in.
 constexpr protocol::parser_limits anonymous_limits{4 << 10, 4 << 10, true};
 
+bool replaces_any_value(const protocol::command& x) {
+  using kind = protocol::operation::kind;
+  return x.what == action::item && !x.op.cas
+         && (x.op.what == kind::set || x.op.what == kind::replace);
+}
+
 bool is_one_of_several_keys(const protocol::reply_form& x) {
   return x.language == protocol::dialect::text && x.what == action::item
          && x.operation_kind == protocol::operation::kind::get
@@ -60,6 +66,10 @@ basic_session::step memcached_session::start_command(std::string_view& input) {
   protocol::command x;
   auto is_whole
     = parse(rest, next_state, may().is_known() ? limits : anonymous_limits, x);
+  // The client may have stored a newer value through another node since.
+  if (replaces_any_value(x) && host().has_just_resumed())
+    if (const auto* ks = keyspace().keyspace(); ks != nullptr && ks->is_cache())
+      x.op.ttl = -1;
   if (is_whole && (pause_.is_on() || !run(x)))
     return step::must_wait;
   input = rest;

@@ -14,6 +14,8 @@ namespace {
 constexpr size_t max_reason_bytes = 512;
 /// A handover of Raft leadership normally takes a few round trips.
 constexpr auto handover_timeout = std::chrono::seconds{2};
+/// It needs an epoch, and so several syncs on a majority of the members.
+constexpr auto cache_handover_timeout = std::chrono::seconds{5};
 
 } // namespace
 
@@ -128,7 +130,7 @@ void supervisor_state::drain_all(child_spec::kind role, caf::timespan timeout,
 }
 
 void supervisor_state::drain() {
-  drain_all(child_spec::kind::cache, handover_timeout, [this](bool) {
+  drain_all(child_spec::kind::cache, cache_handover_timeout, [this](bool) {
     drain_ports();
   });
 }

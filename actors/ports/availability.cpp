@@ -54,6 +54,20 @@ size_t voters_up(const reachable_members& members) {
   return result;
 }
 
+/// An owner that fails is replaced in seconds, and a miss is a valid result
+/// until then. But an owner stays if only a suspended node cannot reach it.
+uint32_t failed_cache_slots(const reachable_members& members,
+                            const core::placed_keyspace& ks) {
+  const auto& view = members.view;
+  if (voters_up(members) < core::confirmations_needed(view.epoch()))
+    return core::slot_count;
+  uint32_t result = 0;
+  for (uint16_t i = 0;
+       view.at(members.self).is_cache_suspended && i < core::slot_count; ++i)
+    result += members.is_up(ks.at(i)[0]) ? 0 : 1;
+  return result;
+}
+
 } // namespace
 
 core::consistency write_level(const keyspace_host& host,
@@ -109,11 +123,8 @@ uint32_t failed_slots(const reachable_members& members,
   const auto* ks = view.find_keyspace(scope.keyspace);
   if (ks == nullptr)
     return core::slot_count;
-  // A miss is a valid result, so a cache fails only where no lease is granted.
   if (ks->is_cache())
-    return voters_up(members) < core::confirmations_needed(view.epoch())
-             ? core::slot_count
-             : 0;
+    return failed_cache_slots(members, *ks);
   if (ks->is_linearizable())
     return slots_without_majority(members, *ks);
   std::vector<bool> up(view.members());

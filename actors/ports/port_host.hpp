@@ -43,6 +43,11 @@ public:
   virtual void audit(const audit_entry& x) = 0;
   /// Monotonic, as of the last `refresh`.
   virtual uint64_t now_us() const = 0;
+  /// The worker was paused until a moment ago, so clients may have given up the
+  /// commands that it reads now.
+  virtual bool has_just_resumed() const {
+    return false;
+  }
   /// Calls `f` in a later time slice, unless the port has stopped by then.
   virtual void after(uint64_t delay_ms, std::function<void()> f) = 0;
   /// Ends a request that has begun at that `now_us`, and sets its duration.

@@ -279,6 +279,17 @@ bool is_flush(redis_call& call) {
 }
 
 void flush_database(redis_host& host, size_t database, reply_to done) {
+  if (const auto* ks = keyspace_of(host, database).keyspace();
+      ks != nullptr && ks->is_cache())
+    return flush_cache(host, *ks, 0,
+                       [&host, name = ks->name, done](reply result) {
+                         // An epoch takes longer, but also fences the owners
+                         // that cannot be reached.
+                         if (result.is_error())
+                           host.empty_keyspace(name, done);
+                         else
+                           done(std::move(result));
+                       });
   if (!run_on_partitions(host, database, "flushdb", true, done))
     host.empty_keyspace(host.keyspace_name_of(database), std::move(done));
 }

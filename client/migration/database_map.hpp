@@ -4,9 +4,15 @@
 
 #include "covey/client/command/options.hpp"
 #include "covey/client/migration/import_report.hpp"
+#include "covey/core/cluster/ring/eviction_policy.hpp"
 #include "covey/core/redis/migration/database_mapping.hpp"
 
 namespace covey::client {
+
+inline bool evicts_keys(const wire::KeyspaceStatus& x) {
+  return x.quota().max_mb() != 0 && x.has_eviction()
+         && x.eviction() != core::eviction_policy_names.front();
+}
 
 class database_map {
 public:

@@ -96,7 +96,8 @@ void live_import::verify() {
     report_.stop(source_.is_scanned
                    ? "the copy differs from the source; stop the writers, and "
                      "repeat the command with --finish"
-                   : "the copy differs from the source",
+                   : "the copy differs from the source; if no writer was "
+                     "running, empty the keyspaces and import again",
                  exits::rejected);
 }
 

@@ -51,7 +51,8 @@ void live_source::survey() {
       "cannot get INFO from " + name_ + ": " + probe_.error()
       + (context_.source.foreign_tls
            ? "; check the URL and the --source-tls options"
-           : "; check the URL, which begins with rediss:// for TLS"));
+           : "; check the URL, which begins with rediss:// for TLS")
+      + ", or name another node of a cluster");
   const auto& state = context_.target.state();
   auto keeps_copy = state.copied_shards() > 0 && !mode.may_resync;
   auto continues_server = keeps_copy && state.layout() == layout_;

@@ -56,14 +56,23 @@ bool can_replay_into(const wire::KeyspaceStatus& x) {
   return is_linearizable(x) && x.default_ttl_s() == 0;
 }
 
-/// Stops the import unless one MULTI block can have the marker and any keys.
-bool check_transactions(const wire::KeyspaceStatus& x, import_report& report) {
+/// Stops the import unless one MULTI block can have the marker and any keys,
+/// and the marker stays.
+bool check_marker_rules(const wire::KeyspaceStatus& x, import_report& report) {
   if (has_partition_rules(x) && !x.transactions())
     report.stop(
       "a keyspace with several partitions or splits needs transactions across "
       "them to replay writes; run 'covey keyspace alter "
         + x.name() + " --transactions on'",
       exits::usage);
+  else if (evicts_keys(x))
+    report.stop("keyspace " + x.name()
+                  + " could evict the import's position and its keys; run "
+                    "'covey keyspace alter "
+                  + x.name()
+                  + " --eviction noeviction --max-mb 0', and set both again "
+                    "after the import",
+                exits::usage);
   return report.ok();
 }
 
@@ -145,7 +154,7 @@ std::optional<import_phase> replay_target::find() {
       report_.stop(mapping_conflict(name, *x), exits::usage);
     if (x->mapping != state_.mapping)
       check_new_mapping(*x);
-    check_transactions(*status, report_);
+    check_marker_rules(*status, report_);
     found_[database] = name;
     all.push_back(std::move(*x));
   }
@@ -194,7 +203,7 @@ bool replay_target::claim(uint64_t database) {
                  exits::usage);
     return false;
   }
-  if (!check_transactions(*status, report_))
+  if (!check_marker_rules(*status, report_))
     return false;
   auto number = port.find_database(status->name());
   if (!number)

@@ -26,6 +26,9 @@ bool snapshot_loader::open(uint64_t database) {
   auto& to = targets_[database];
   to.keyspace = how.keyspace;
   to.ttl_warning = default_ttl_warning(*keyspace);
+  if (evicts_keys(*keyspace))
+    report_.say("covey: import: warning: keyspace " + to.keyspace
+                + " evicts the keys that do not fit into its quota.");
   to.loader = std::make_unique<value_loader>(
     kv_, how, is_linearizable(*keyspace),
     opts_.overwrite && !is_linearizable(*keyspace) ? import_mode::overwrite

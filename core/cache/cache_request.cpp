@@ -12,7 +12,6 @@ using cache_status = cache_result::status;
 // DO NOT CHANGE: these bits travel between nodes.
 constexpr uint8_t has_expected_bit = 1;
 constexpr uint8_t is_read_bit = 2;
-constexpr uint8_t may_be_late_bit = 4;
 
 cache_result read_item(item_access& key) {
   cache_result result;
@@ -123,8 +122,7 @@ std::string encode(const cache_request& x) {
   byte_writer out{result};
   out.u8(static_cast<uint8_t>(x.what));
   out.varint(x.expires_at_ms);
-  out.u8((x.expected ? has_expected_bit : 0) | (x.is_read ? is_read_bit : 0)
-         | (x.may_be_late ? may_be_late_bit : 0));
+  out.u8((x.expected ? has_expected_bit : 0) | (x.is_read ? is_read_bit : 0));
   out.varint(x.expected.value_or(0));
   out.varint(x.max_reply_bytes);
   out.raw(x.payload);
@@ -138,7 +136,6 @@ std::optional<cache_request> decode_cache_request(std::string_view bytes) {
   result.expires_at_ms = in.varint();
   auto bits = in.u8();
   result.is_read = (bits & is_read_bit) != 0;
-  result.may_be_late = (bits & may_be_late_bit) != 0;
   if (auto expected = in.varint(); (bits & has_expected_bit) != 0)
     result.expected = expected;
   result.max_reply_bytes = in.varint();

@@ -55,8 +55,6 @@ struct cache_request {
   uint64_t max_reply_bytes = 32 << 20;
   /// The request may as well miss, and need not wait for a slot to be ready.
   bool is_read = false;
-  /// As `item_origin::delay::possible`.
-  bool may_be_late = false;
 
   bool is_on_key() const {
     return what <= kind::item_call;

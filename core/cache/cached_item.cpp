@@ -47,15 +47,14 @@ uint64_t cached_item::store(std::string_view value, uint64_t expires_at_ms,
     return 0;
   found_->was_read = was_read ? 1 : 0;
   found_->source = source;
-  if (origin_.lateness != item_origin::delay::none)
+  if (origin_.has_failed)
     log_.set_expiry(*found_, expired_at_once);
   return found_->version;
 }
 
 uint64_t cached_item::set_expiry(uint64_t expires_at_ms) {
   COVEY_CHECK(found_ != nullptr);
-  if (origin_.lateness == item_origin::delay::failed
-      || found_->expires_at_ms == expired_at_once)
+  if (origin_.has_failed)
     return found_->version;
   log_.set_expiry(*found_, expires_at_ms);
   item_log::note_use(*found_, context_.now_ms);

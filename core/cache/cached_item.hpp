@@ -11,17 +11,9 @@ namespace covey::core {
 
 /// Where a request comes from.
 struct item_origin {
-  enum class delay : uint8_t {
-    none,
-    /// The client may have given up the request, and sent later ones. What the
-    /// request stores must not be read.
-    possible,
-    /// The request has failed, so it may only remove the item.
-    failed,
-  };
-
   item_source source = 0;
-  delay lateness = delay::none;
+  /// The request has failed, so it may only remove the item.
+  bool has_failed = false;
   /// By source: its clients may have moved to other nodes after losing writes.
   /// Null if `source` is 0.
   const std::atomic<bool>* is_failing = nullptr;

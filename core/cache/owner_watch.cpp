@@ -33,8 +33,12 @@ void owner_watch::advance(const epoch& current, uint64_t now_us,
   auto elapsed_us = now_us - std::exchange(now_us_, now_us);
   has_lease_ = has_lease;
   running_us_ += std::min(elapsed_us, max_watch_step_us);
-  if (std::exchange(epoch_, current.id) != current.id)
-    adopted_us_ = now_us;
+  // The epoch that a node starts with may be from a recovery long ago.
+  if (auto old = std::exchange(epoch_, current.id); old != current.id)
+    resume_at_us_ = consents_to_recovery(current)
+                        && (old.number != 0 || !current.changes.empty())
+                      ? now_us + recovery_time_us
+                      : 0;
   contacts_.resize(current.members.size());
   for (size_t m = 0; m < contacts_.size(); ++m)
     if (contacts_[m].id != current.members[m].id)
@@ -60,14 +64,15 @@ bool owner_watch::has_failed(const epoch& current, member_index m,
   return state >= needed
          && silence_us(m)
               >= lease_duration_us(current) / 2
-                   + (contacts_[m].was_heard ? 0 : first_contact_us);
+                   + (contacts_[m].was_heard || state == health::down
+                        ? 0
+                        : first_contact_us);
 }
 
 std::optional<suspend_cache_owners> owner_watch::decide(const epoch& current,
                                                         const conditions& now) {
   if (!has_lease_ || current.members[self_].state == member_state::removed
-      || (now_us_ < adopted_us_ + recovery_time_us
-          && consents_to_recovery(current)))
+      || now_us_ < resume_at_us_)
     return std::nullopt;
   suspend_cache_owners result{current.id};
   size_t others = 0;

@@ -52,7 +52,8 @@ private:
   uint64_t running_us_ = 0;
   bool has_lease_ = false;
   epoch_id epoch_;
-  uint64_t adopted_us_ = 0;
+  /// No change is proposed before this time.
+  uint64_t resume_at_us_ = 0;
   /// The last time at which no owner had failed.
   uint64_t healthy_us_ = 0;
 };

@@ -69,9 +69,12 @@ void row_sweeper::read_list() {
   if (list_cursor_.empty()) {
     rows_.notes().has_garbage = false;
     list_cursor_ = list;
+    pinned_bytes_ = 0;
+    // The pass finds these too, and must not measure them twice.
+    if (rows_.notes().size != nullptr)
+      rows_.new_garbage().clear();
   }
-  has_skipped_ = !rows_.pins().empty();
-  if (has_skipped_)
+  if (!rows_.pins().empty() && rows_.notes().size == nullptr)
     list_cursor_ = std::max(list_cursor_, list + std::string{row_key::undo});
   rows_.reader().scan(std::exchange(list_cursor_, {}), prefix_end(list),
                       [&](std::string_view key, std::string_view) {
@@ -91,10 +94,29 @@ void row_sweeper::take_prefix() {
   candidates.pop_front();
   // A pin may still read the data that became garbage after it was taken. Its
   // release starts another pass over the list.
-  auto is_pinned = !rows_.pins().empty() && next.rfind(row_key::undo, 0) != 0;
-  has_skipped_ = has_skipped_ || is_pinned;
-  if (!is_pinned && rows_.reader().get(std::string{row_key::garbage} + next))
+  is_pinned_ = !rows_.pins().empty() && next.rfind(row_key::undo, 0) != 0;
+  if ((!is_pinned_ || rows_.notes().size != nullptr)
+      && rows_.reader().get(std::string{row_key::garbage} + next))
     prefix_ = cursor_ = std::move(next);
+}
+
+size_t row_sweeper::measure(size_t budget) {
+  row_count read;
+  if (prefix_.rfind(row_key::all_data, 0) == 0)
+    rows_.reader().scan(std::exchange(cursor_, prefix_), prefix_end(prefix_),
+                        [&](std::string_view key, std::string_view value) {
+                          if (read.rows++ >= budget
+                              || read.bytes >= max_swept_bytes)
+                            cursor_ = key;
+                          else
+                            read.bytes += key.size() + value.size();
+                          return cursor_ == prefix_;
+                        });
+  pinned_bytes_ += read.bytes;
+  if (cursor_ != prefix_)
+    return budget;
+  prefix_.clear();
+  return read.rows;
 }
 
 size_t row_sweeper::collect(size_t budget) {
@@ -102,6 +124,8 @@ size_t row_sweeper::collect(size_t budget) {
     take_prefix();
   if (prefix_.empty())
     return 0;
+  if (is_pinned_)
+    return measure(budget);
   auto& reader = rows_.reader();
   std::vector<std::string> doomed;
   reader.scan(cursor_, prefix_end(prefix_),

@@ -21,9 +21,11 @@ public:
   size_t sweep(const execution_context& context, size_t budget);
   /// Whether `collect` has work.
   bool has_garbage() const;
-  /// Some garbage has to stay until a backup releases its pin.
-  bool has_pinned_garbage() const {
-    return has_skipped_ && !rows_.pins().empty();
+  /// Of the garbage that has to stay until a backup releases its pin. It is
+  /// measured only in a keyspace that evicts keys, and is complete unless
+  /// `has_garbage`.
+  uint64_t pinned_bytes() const {
+    return pinned_bytes_;
   }
   /// As `sweep`, but only for one prefix of garbage.
   size_t collect(size_t budget);
@@ -35,6 +37,7 @@ private:
   void read_list();
   /// Sets `prefix_`, unless the next candidate must be skipped.
   void take_prefix();
+  size_t measure(size_t budget);
 
   leader_rows& rows_;
   /// A scan passes the rows that were deleted recently, so the list is read in
@@ -45,7 +48,9 @@ private:
   /// The garbage prefix in progress, and its first row that is not deleted.
   std::string prefix_;
   std::string cursor_;
-  bool has_skipped_ = false;
+  /// The prefix is only measured.
+  bool is_pinned_ = false;
+  uint64_t pinned_bytes_ = 0;
 };
 
 } // namespace covey::core

@@ -100,8 +100,7 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
                                         bool writes,
                                         const item_visitor& visit) {
   const auto* ks = cache_->view().find(keyspace);
-  if (ks == nullptr
-      || (writes && (ks->settings->read_only || cache_->has_just_resumed())))
+  if (ks == nullptr || (writes && ks->settings->read_only))
     return false;
   auto slot = core::slot_of(key, ks->settings->hash_tags);
   if (cache_->state_of(*ks, slot) != cache_access::slot_state::ready)

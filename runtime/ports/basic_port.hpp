@@ -63,6 +63,9 @@ private:
   void follow_keyspace();
 
   void ask(client_op&& op, answer_to done) override;
+  bool has_just_resumed() const override {
+    return cache_ && cache_->has_just_resumed();
+  }
   void count_shared_writes(size_t count) override {
     with_.node->worker.counters.puts += count;
   }

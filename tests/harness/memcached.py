@@ -15,7 +15,7 @@ from tests.harness.node import is_listening
 WAIT_SECONDS = 60
 CACHE = {"default": {"policy": "cache"}}
 LINEARIZABLE = {"default": {"policy": "linearizable", "partitions": 4}}
-PATIENT = {"memcached.cache-timeout-ms": 10_000}
+PATIENT = {"memcached.cache-timeout-ms": 10_000, "gossip.suspect-pause-ms": 3_500}
 HEADER = struct.Struct(">BBHBBHIIQ")
 NOOP = 0x0A
 # Enough keys for every node and partition to have some.

@@ -91,12 +91,17 @@ struct world {
 
   void send(host n) {
     auto key = "k" + std::to_string(net.random()() % keys);
-    keyspace_scope scope{core::keyspace_id(keyspace_name), {}};
     // A write through a former owner would hide the value that it still has.
-    auto op = n == reader || net.chance(80) ? scope.operation(key, client_get{})
+    auto op = only_reads || n == reader || net.chance(80)
+                ? scope.operation(key, client_get{})
               : net.chance(20)
                 ? scope.put(key, std::nullopt)
                 : scope.put(key, std::to_string(requests.size()));
+    submit(n, std::move(op));
+  }
+
+  void submit(host n, client_op op) {
+    auto key = op.key.str();
     op.id = requests.size();
     requests.push_back({key, UINT64_MAX, latest_write[key], n});
     caf::anon_send(
@@ -150,6 +155,8 @@ struct world {
   witness guard{log};
   sim_cluster cluster;
   caf::actor client;
+  keyspace_scope scope{core::keyspace_id(keyspace_name), {}};
+  bool only_reads = false;
   /// This node's client makes no writes.
   host reader = nodes - 1;
   std::vector<request> requests;
@@ -196,6 +203,22 @@ CAF_TEST(the slots of a failed node are writable within 5 s and return to it) {
     x.verify();
     CAF_CHECK(!x.is_suspended(x.reader));
   }
+}
+
+CAF_TEST(deletes that fail in a minority take effect when it reconnects) {
+  world x{1};
+  x.isolate(x.reader);
+  x.run(milliseconds{7'000});
+  x.only_reads = true;
+  x.run(milliseconds{1'000});
+  for (uint64_t i = 0; i < keys; ++i)
+    x.submit(x.reader, x.scope.put("k" + std::to_string(i), std::nullopt));
+  x.run(milliseconds{3'000});
+  x.net.heal();
+  x.run(milliseconds{1'800});
+  auto before = x.hits;
+  x.run(milliseconds{3'000});
+  CAF_CHECK_EQUAL(x.hits, before);
 }
 
 CAF_TEST(one broken link suspends one of its ends once) {

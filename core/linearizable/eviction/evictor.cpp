@@ -38,23 +38,29 @@ void evictor::follow(execution_context& context) {
       = std::make_unique<use_table>(next.tracked_keys, next.is_by_frequency());
     sampler_ = std::make_unique<victim_sampler>(rows_, *uses_);
     victims_.clear();
+    rows_.notes().has_garbage = true;
     exhausted_at_.reset();
     ceiling_ = UINT64_MAX;
   }
   rows_.notes().size = size_.get();
   rows_.notes().uses = uses_.get();
-  auto is_blind = context.is_far_over_quota && bytes_per_key_ == 0
-                  && sweeper_.has_pinned_garbage();
-  if (next.is_on() && !exhausted_at_ && !is_blind) {
+  if (!next.is_on())
+    return;
+  // A larger value would displace all other keys, and then be evicted itself.
+  context.limits.value_bytes
+    = std::min<uint64_t>(context.limits.value_bytes, next.max_bytes / 2);
+  if (!exhausted_at_ && !(has_foreign_rows_ && context.is_far_over_quota)) {
     context.over_quota = nullptr;
     context.is_far_over_quota = false;
   }
 }
 
 uint64_t evictor::charged_bytes() const {
-  return has_foreign_rows_ || sweeper_.has_pinned_garbage()
-           ? std::min(size_->bytes(), rows_.totals().keys * bytes_per_key_)
-           : size_->bytes();
+  auto bytes
+    = size_->bytes() - std::min(size_->bytes(), sweeper_.pinned_bytes());
+  return has_foreign_rows_
+           ? std::min(bytes, rows_.totals().keys * bytes_per_key_)
+           : bytes;
 }
 
 bool evictor::has_work(const eviction_settings& settings) const {
@@ -102,10 +108,9 @@ size_t evictor::evict(const execution_context& context, size_t budget,
   if (!size_->is_complete())
     return budget > 0 ? size_->scan(4 * budget) / 4 : 0;
   has_foreign_rows_ = has_foreign_rows;
-  if (auto keys = rows_.totals().keys; keys > 0 && !has_foreign_rows
-                                       && !sweeper_.has_garbage()
-                                       && !sweeper_.has_pinned_garbage())
-    bytes_per_key_ = size_->bytes() / keys;
+  if (auto keys = rows_.totals().keys;
+      keys > 0 && !has_foreign_rows && !sweeper_.has_garbage())
+    bytes_per_key_ = charged_bytes() / keys;
   auto limit = settings_.max_bytes;
   auto before = charged_bytes();
   if (before <= limit || exhausted_at_ != rows_.totals().counter)

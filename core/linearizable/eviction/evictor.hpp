@@ -36,7 +36,7 @@ public:
   }
 
 private:
-  /// An estimate while rows of removed keys cannot be deleted.
+  /// Without pinned garbage. It is an estimate while there are foreign rows.
   uint64_t charged_bytes() const;
   /// Returns the work that it has done.
   size_t evict_one(const execution_context& context);

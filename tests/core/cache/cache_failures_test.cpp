@@ -15,17 +15,16 @@ namespace cache_failures_test {
 
 using namespace covey::core;
 using kind = memcached::operation::kind;
-using delay = item_origin::delay;
 
 namespace {
 
 struct fixture {
-  bool run(kind what, item_source source, delay lateness = delay::none) {
+  bool run(kind what, item_source source, bool has_failed = false) {
     cached_item item{log,
                      {"k", hash64("k")},
                      {},
                      {5000, 5000},
-                     {source, lateness, is_failing.data()}};
+                     {source, has_failed, is_failing.data()}};
     memcached::operation op{what, "1"};
     if (what == kind::touch)
       op.ttl = 60;
@@ -41,15 +40,14 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(cache_failures_tests, fixture)
 
-CAF_TEST(a late write removes only what it would have replaced) {
-  for (auto lateness : {delay::possible, delay::failed})
-    for (auto what : {kind::set, kind::remove, kind::increment, kind::append,
-                      kind::add, kind::touch}) {
-      run(kind::set, 1);
-      run(what, 1, lateness);
-      CAF_CHECK_EQUAL(run(kind::get, 1),
-                      what == kind::add || what == kind::touch);
-    }
+CAF_TEST(a failed write removes only what it would have replaced) {
+  for (auto what : {kind::set, kind::remove, kind::increment, kind::append,
+                    kind::add, kind::touch}) {
+    run(kind::set, 1);
+    run(what, 1, true);
+    CAF_CHECK_EQUAL(run(kind::get, 1),
+                    what == kind::add || what == kind::touch);
+  }
 }
 
 CAF_TEST(an item goes with the node through which it was stored) {

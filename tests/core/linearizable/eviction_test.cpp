@@ -141,6 +141,20 @@ CAF_TEST(garbage that a backup pins displaces no keys) {
   CAF_CHECK_EQUAL(read("new", 300), 300);
   write("more", 600);
   CAF_CHECK_LESS(step({"dbsize"}).number, 450);
+  for (int i = 0; i < 50; ++i)
+    step({"set", "large" + std::to_string(i), std::string(5000, 'x')});
+  CAF_CHECK_LESS_OR_EQUAL(data_bytes(*this), 2 * limit);
+  run(pin_request{1, snapshot_action::release});
+  finish_chores();
+  CAF_CHECK(data_bytes(*this) <= limit && data_bytes(*this) > limit - 6000);
+}
+
+CAF_TEST(a value that would displace all others is refused) {
+  write("small", 100);
+  call({"set", "large", std::string(limit, 'x')});
+  finish_chores();
+  CAF_CHECK_EQUAL(read("small", 100), 100);
+  CAF_CHECK_EQUAL(call({"dbsize"}).number, 100);
 }
 
 CAF_TEST(a locked key is not evicted and a split keeps the sizes exact) {

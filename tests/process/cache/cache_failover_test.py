@@ -58,7 +58,7 @@ class FailoverTest(MemcachedCase):
         cluster["n2"].terminate()
         wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n2 is suspended")
         # The clients of n2 assume that it has lost what they stored.
-        self.assertEqual(self.values(client), {None})
+        wait_until(lambda: self.values(client) == {None}, WAIT_SECONDS, "the items are dropped")
         self.fill(client, "new")
 
     def test_one_command_makes_a_minority_cache_again(self) -> None:
@@ -79,22 +79,32 @@ class FailoverTest(MemcachedCase):
         wait_until_writable(client)
         self.fill(client, "new")
 
-    def test_a_failed_write_removes_only_a_value_that_it_would_have_replaced(self) -> None:
+    def test_a_failed_write_removes_the_value_that_it_would_have_replaced(self) -> None:
         cluster = self.start_memcached(2, knobs={})
         client = self.connect(cluster["n1"])
         self.fill(client, "old")
-        commands = ["delete {}", "set {} 0 0 3\r\nnew", "add {} 0 0 3\r\nnew", "touch {} 900"]
+        commands = ["delete {}", "set {} 0 0 3\r\nnew"]
         cluster["n2"].freeze()
         replies = client.text(
-            "\r\n".join(commands[i % 4].format(key) for i, key in enumerate(SPREAD_KEYS))
+            "\r\n".join(commands[i % 2].format(key) for i, key in enumerate(SPREAD_KEYS))
         )
         self.assertIn("SERVER_ERROR", replies)
         cluster["n2"].thaw()
-        replaced = SPREAD_KEYS[0::4] + SPREAD_KEYS[1::4]
         for i in range(20):
             wait_until(lambda: client.set(f"probe{i}", "x") == "STORED", WAIT_SECONDS, "n2 serves")
-        self.assertNotIn("old", set(map(client.get, replaced)))
-        self.assertLessEqual({client.get(x) for x in SPREAD_KEYS[2::4]}, {"old", None})
+        wait_until(lambda: "old" not in self.values(client), WAIT_SECONDS, "they are removed")
+
+    def test_a_set_that_waited_in_a_paused_node_replaces_no_later_one(self) -> None:
+        cluster = self.start_memcached(3, knobs={})
+        abandoned, client = self.connect(cluster["n3"]), self.connect(cluster["n1"])
+        abandoned.text("version")
+        cluster["n3"].freeze()
+        sets = "".join(f"set {key} 0 0 3 noreply\r\nold\r\n" for key in SPREAD_KEYS)
+        abandoned.socket.sendall(sets.encode())
+        self.fill(client, "new")
+        cluster["n3"].thaw()
+        abandoned.text("version")
+        self.assertNotIn("old", self.values(client))
 
     @unittest.skipUnless(shutil.which(HAPROXY), "haproxy is not installed")
     def test_haproxy_moves_clients_to_the_surviving_nodes(self) -> None:

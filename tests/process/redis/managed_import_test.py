@@ -59,6 +59,10 @@ class PartitionsTest(PartitionedCase):
         server = self.source()
         fill_basic_types(server)
         self.assert_says(self.replay(self.url, "--database", "0=db1"), 2, "--transactions on")
+        alter = "keyspace", "alter", "default", "--eviction"
+        self.done(self.cluster.covey(*alter, "allkeys-lru", "--max-mb", "100"))
+        self.assert_says(self.replay(self.url), 2, "--eviction noeviction")
+        self.done(self.cluster.covey(*alter, "noeviction", "--max-mb", "0"))
         with writing([server]):
             self.follow()
             run(server, "FLUSHDB", "MSETNX a 1 b 2 c 3", "DEL a b")

@@ -20,7 +20,9 @@ class EvictionTest(RedisCase):
     def client_of(self, port: int) -> Any:
         client = connect(port, 0)
         self.addCleanup(client.close)
-        wait_until(lambda: isinstance(reply_or_error(client, "DBSIZE"), int), WAIT_SECONDS, "leaders")
+        wait_until(
+            lambda: isinstance(reply_or_error(client, "DBSIZE"), int), WAIT_SECONDS, "leaders"
+        )
         return client
 
     def write(self, client: Any, prefix: str, count: int, **expiry: int) -> None:
@@ -47,7 +49,9 @@ class EvictionTest(RedisCase):
         self.assertGreater([*map(client.get, HOT_KEYS)].count("hot"), len(HOT_KEYS) // 2)
         wait_until(lambda: client.dbsize() < 1050, WAIT_SECONDS, "eviction has caught up")
         wait_until(
-            lambda: 0.9 < client.info()["used_memory"] / (1 << 20) < 1, WAIT_SECONDS, "it is counted"
+            lambda: 0.9 < client.info()["used_memory"] / (1 << 20) < 1,
+            WAIT_SECONDS,
+            "it is counted",
         )
         keys = set(client.scan_iter(count=1000))
         cluster["n1"].kill()
@@ -69,7 +73,9 @@ class EvictionTest(RedisCase):
             self.write(client, "cached", 1000, ex=3600)
             return subscriber.get_message(timeout=1)
 
-        self.assertRegex(wait_until(notification, WAIT_SECONDS, "a notification")["data"], "^cached")
+        self.assertRegex(
+            wait_until(notification, WAIT_SECONDS, "a notification")["data"], "^cached"
+        )
         self.assertEqual(len(client.keys("kept*")), 500)
         wait_until(lambda: client.info()["evicted_keys"] > 400, WAIT_SECONDS, "they are counted")
         client.mset({f"more{i}": VALUE for i in range(2500)})
@@ -85,7 +91,9 @@ class EvictionTest(RedisCase):
         listed = json.loads(self.done(cluster.covey("keyspace", "list", "--json")))["keyspaces"]
         self.assertEqual(listed[0]["eviction"], "allkeys-lru")
         for options in ["lww", "--replication", "1"], ["linearizable", "--ordered"]:
-            refusal = cluster.covey("keyspace", "add", "x", "--policy", *options, "--eviction", "allkeys-lru")
+            refusal = cluster.covey(
+                "keyspace", "add", "x", "--policy", *options, "--eviction", "allkeys-lru"
+            )
             self.assertNotEqual(refusal.code, 0)
             self.assertIn("evict", refusal.err)
 
