@@ -62,6 +62,8 @@ void failover_watch::tick() {
            || (was_paused && !is_in_minority_))
     trusted_until_us_ = now_us + reconnection_us;
   is_in_minority_ = now_us > *trusted_until_us_;
+  if (has_one_master)
+    follow_role();
   if (is_in_minority_)
     close_connections();
   else if (host_.workers().index() == port_workers::first)
@@ -88,6 +90,20 @@ void failover_watch::close_connections() {
         && !tolerates_minority(state.client))
       closed.push_back(session->shared_from_this());
   }
+  for (const auto& session : closed)
+    session->drain();
+}
+
+void failover_watch::follow_role() {
+  auto is_replica = sentinel_master(host_) != host_.self()
+                    || covey::is_in_minority(reachable_from(host_));
+  if (std::exchange(is_replica_, is_replica) == is_replica)
+    return;
+  // Clients read the role when they connect, so Sentinel does the same.
+  std::vector<std::shared_ptr<port_session>> closed;
+  for (const auto& [id, session] : host_.sessions())
+    if (!session->state().client.is_on_sentinel_port)
+      closed.push_back(session->shared_from_this());
   for (const auto& session : closed)
     session->drain();
 }

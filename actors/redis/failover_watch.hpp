@@ -23,12 +23,20 @@ public:
 
   /// redis.close-when-cut-off.
   bool closes_connections = true;
+  /// Only the master reports that role. StackExchange.Redis would otherwise
+  /// spread
+  /// its commands over all nodes, which reorders them.
+  bool has_one_master = false;
+  bool is_replica() const {
+    return is_replica_;
+  }
   /// The names under which sentinels list and announce the master.
   std::vector<std::string> master_names;
 
 private:
   void close_connections();
   void announce_master();
+  void follow_role();
 
   redis_host& host_;
   /// A start or a pause of this node looks like a partition until this time.
@@ -37,6 +45,7 @@ private:
   bool is_in_minority_ = false;
   /// The address and port of the master, if any client has subscriptions.
   std::string master_;
+  bool is_replica_ = false;
 };
 
 /// Judges the keyspace's partitions by their real voters, where those are

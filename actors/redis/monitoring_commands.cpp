@@ -124,6 +124,9 @@ std::map<std::string, std::string> info_sections(redis_host& host,
   result["Replication"]
     = is_cut_off(host, 0)
         ? "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"
+      : host.failover().is_replica()
+        ? "role:slave\r\nmaster_link_status:up\r\nslave_read_only:"
+          "0\r\nconnected_slaves:0\r\n"
         : "role:master\r\nconnected_slaves:0\r\n";
   result["Commandstats"] = statistics.by_command();
   result["Errorstats"] = statistics.by_error();

@@ -128,11 +128,10 @@ void sentinel(redis_call& call) {
   if (must_leave(call.host, 0) && core::lower(call.arguments[1]) != "ckquorum")
     return disconnect(call);
   auto result = sentinel_subcommand(call.host, call.arguments);
-  // Every Redis port reports a master, so StackExchange.Redis would write to
-  // each one that it learns of, and would not reconfigure itself at a failover.
-  if (auto part = core::lower(call.arguments[1]);
-      call.client.is_on_sentinel_port
-      && (part == "sentinels" || part == "replicas" || part == "slaves"))
+  // Only the Redis ports of the other nodes are known, which such a client
+  // would take for data servers.
+  if (call.client.is_on_sentinel_port
+      && core::lower(call.arguments[1]) == "sentinels")
     result.items.clear();
   call.done(std::move(result));
 }

@@ -147,8 +147,13 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
                                      || context->cluster.peers[m].up;
                             }};
   // Probes are frequent, and only a minority needs the list of replicas.
-  if (!is_in_minority(members))
+  if (!is_in_minority(members)) {
+    for (const auto& ks : view->caches())
+      if (!ks.removed && (keyspace.empty() || keyspace == ks.name)
+          && failed_slots(members, {ks.id, {}}) > 0)
+        return "the node cannot reach an owner of the cache " + ks.name;
     return {};
+  }
   auto served
     = core::served_keyspaces(view->epoch(), {{first_database_}, {}, {}});
   auto id

@@ -60,15 +60,35 @@ class DiscoveryTest(ProcessTest):
         self.assertEqual(self.client(leader).execute_command("ROLE")[0], "master")
 
     def test_the_sentinel_port_identifies_itself_and_names_a_redis_port(self) -> None:
-        port, sentinel_port = PORT_POOL.take(), PORT_POOL.take()
-        knobs = {"redis.port": port, "redis.sentinel-port": sentinel_port}
-        self.start_cluster(1, {"default": {"policy": "linearizable"}}, knobs)
-        sentinel, master = (self.enterContext(connect(x, 0)) for x in (sentinel_port, port))
+        self.cluster = FailoverCluster()
+        self.own(self.cluster)
+        for node in self.cluster:
+            node.knobs["redis.sentinel-port"] = PORT_POOL.take()
+        self.cluster.start()
+        sentinel = self.enterContext(connect(self.cluster["n1"].knobs["redis.sentinel-port"], 0))
         self.assertEqual(sentinel.info()["redis_mode"], "sentinel")
         self.assertNotIn("role", sentinel.info())
         self.assertEqual(sentinel.execute_command("ROLE")[0], "sentinel")
-        self.assertEqual(sentinel.sentinel_get_master_addr_by_name("mymaster"), ("127.0.0.1", port))
-        self.assertEqual(master.info()["redis_mode"], "standalone")
+        clients = {self.port(x): self.client(x) for x in self.cluster}
+
+        def has_one_master() -> bool:
+            try:
+                masters = [port for port, x in clients.items() if x.info()["role"] == "master"]
+            except redis.ConnectionError:
+                return False
+            return masters == [sentinel.sentinel_get_master_addr_by_name("mymaster")[1]]
+
+        wait_until(has_one_master, WAIT_SECONDS, "only the named master reports that role")
+
+    def test_a_node_that_cannot_reach_an_owner_of_a_cache_fails_its_check(self) -> None:
+        first, second, _ = self.start()
+        self.done(self.cluster.covey("keyspace", "add", "items", "--policy", "cache"))
+        self.cluster.links.cut((first.name, second.name), (second.name, first.name))
+        wait_until(
+            lambda: {self.cluster.health(x, "serving") for x in (first, second)} == {200, 503},
+            WAIT_SECONDS,
+            "one of the two fails its check",
+        )
 
     def test_a_new_leader_is_announced(self) -> None:
         notices = {x: self.enterContext(self.client(x).pubsub()) for x in self.start()}
