@@ -8,6 +8,7 @@ import threading
 import unittest
 from typing import Any
 
+from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Certificates, Cluster, wait_until
 from tests.harness.memcached import (
     CACHE,
@@ -212,7 +213,16 @@ class LimitsTest(MemcachedCase):
         wait_until(
             lambda: witness.statistics()["curr_connections"] == "2", WAIT_SECONDS, "they close"
         )
-        admitted = [self.connect(node) for _ in range(6)]
+
+        def admit() -> Connection | None:
+            """Connections that were still in the backlog can fill the port for a moment."""
+            client = self.connect(node)
+            try:
+                return client if client.text("version") else None
+            except OSError:
+                return None
+
+        admitted = [wait_until(admit, WAIT_SECONDS, "there is room") for _ in range(6)]
         self.assertEqual(self.connect(node).rest(), b"ERROR Too many open connections\r\n")
         self.assertEqual([x.get("small") for x in admitted], ["1"] * 6)
 
@@ -306,4 +316,4 @@ class AccessTest(MemcachedCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()
