@@ -155,10 +155,11 @@ struct fixture {
   std::shared_ptr<port_session> dynamodb_port
     = std::make_shared<covey::dynamodb::dynamodb_session>(host.new_connection(),
                                                           context);
+  core::memcached::port_counters counters;
   std::shared_ptr<port_session> memcached_port
     = std::make_shared<covey::memcached::memcached_session>(
       host.new_connection(),
-      covey::memcached::session_config{"default", 1024, {}});
+      covey::memcached::session_config{"default", 1024, {}, &counters});
   const std::string set = "set k 0 0 1\r\nv\r\n";
 };
 

@@ -215,7 +215,9 @@ CAF_TEST(deletes that fail in a minority take effect when it reconnects) {
     x.submit(x.reader, x.scope.put("k" + std::to_string(i), std::nullopt));
   x.run(milliseconds{3'000});
   x.net.heal();
-  x.run(milliseconds{1'800});
+  for (int i = 0; i < 100 && !x.cluster.connected(); ++i)
+    x.run(milliseconds{100});
+  x.run(milliseconds{300});
   auto before = x.hits;
   x.run(milliseconds{3'000});
   CAF_CHECK_EQUAL(x.hits, before);
