@@ -10,7 +10,8 @@ using owner_request = core::cache_request::kind;
 constexpr size_t max_held_cache_requests = 100'000;
 /// A link responds by the deadline; this covers the restart of a link.
 constexpr uint64_t lost_response_us = 1'000'000;
-constexpr uint64_t invalidation_timeout_us = 30'000'000;
+/// An invalidation is then sent again, because a link can lose its first batch.
+constexpr uint64_t invalidation_timeout_us = 1'000'000;
 /// A node accepts clients a moment before its peers have connected.
 constexpr uint64_t first_connection_us = 2'000'000;
 constexpr size_t invalidations_per_batch = 1024;
