@@ -266,6 +266,14 @@ chaos-datacentres: everything ## Inject faults into three data centres with WAN 
 chaos-datacentres-short: everything ## Run a one-minute version with two nodes per data centre (needs root) [SEED=42]
 	@COVEY_BIN=build/release tests/chaos/datacentres.py --short $(if $(SEED),--seed $(SEED))
 
+.PHONY: soak
+soak: build ## Run three applications through an upgrade, an hour of faults and a restore [SEED=42 SECONDS=3600]
+	@scripts/setup-debian.sh ci
+	@cmake --build --preset release -j $(JOBS) --target covey_hindrance
+	@/usr/bin/python3 -B tests/soak/checks_test.py
+	@COVEY_BIN=build/release /usr/bin/python3 -B tests/soak/soak.py \
+	  $(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED))
+
 .PHONY: bench
 bench: setup-all configure ## Benchmark a new three-node cluster (see bench/README.md)
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
@@ -298,7 +306,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
 	@mypy tests/harness tests/process
-	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
+	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/soak tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=$$folder mypy $$folder/*.py || exit 1; done
 	@MYPYPATH=scripts mypy --disallow-untyped-defs scripts/*.py tests/*.py
 

@@ -1,0 +1,27 @@
+// A BullMQ producer and worker for tests/soak/job_queue.py.
+import { readFileSync, writeSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { Queue, Worker } from "bullmq";
+
+const print = (line) => void writeSync(1, `${line}\n`);
+
+/** Enqueues numbered jobs from `first` on, and runs the jobs of all producers. */
+export async function run(port, caFile, password, first, keepSeconds) {
+  const tls = { ca: readFileSync(caFile) };
+  const connection = { host: "127.0.0.1", port: Number(port), username: "jobs", password, tls, retryStrategy: () => 500 };
+  // Successive faults can stall the same job.
+  const options = { connection, concurrency: 4, maxStalledCount: 100, removeOnComplete: { age: Number(keepSeconds) } };
+  new Worker("soak", async (job) => print(`ran ${job.data.n}`), options)
+    .on("completed", (job) => print(`completed ${job.data.n}`))
+    .on("error", print);
+  const queue = new Queue("soak", { connection }).on("error", print);
+  for (let n = Number(first); ; ++n) {
+    print(`started ${n} ${Date.now() / 1000}`);
+    // The ID makes a retry safe.
+    const add = () => queue.add("job", { n }, { jobId: `job${n}`, delay: n % 5 ? 0 : 1000 });
+    while (!(await add().catch(print))) await sleep(400);
+    print(`enqueued ${n} ${(Date.now() + 1) / 1000}`);
+    await sleep(400);
+  }
+}

@@ -1,0 +1,159 @@
+"""A boto3 application: transfers in transactions, an audit, a global index and a stream reader."""
+
+import collections
+import functools
+import math
+import random
+import time
+from collections.abc import Callable
+from typing import Any
+
+import boto3
+from botocore import exceptions
+from botocore.config import Config
+
+from tests.harness import dynamodb_sdk as sdk
+import checks
+from deployment import SecureCluster
+from monitoring import eventually
+
+TABLE = "Accounts"
+INDEX = "ByBalance"
+ACCOUNTS = [f"account{i}" for i in range(20)]
+TELLERS = [f"teller{i}" for i in range(3)]
+RETRYABLE = {
+    "InternalServerError",
+    "ServiceUnavailable",
+    "ThrottlingException",
+    "ThrottlingError",
+    "TransactionConflict",
+    "TransactionInProgressException",
+}
+
+
+def start_worker(step: Callable[[Any], None], clients: list[Any], first: int) -> sdk.Worker:
+    """Uses the nodes in turn, so a failed step is retried in another data centre."""
+    turns = collections.deque(clients)
+    turns.rotate(first)
+
+    def attempt() -> bool:
+        turns.rotate()
+        try:
+            step(turns[0])
+        except exceptions.ClientError as error:
+            reasons = error.response.get("CancellationReasons") or [error.response["Error"]]
+            if {x["Code"] for x in reasons} - {"None"} - RETRYABLE:
+                raise
+            return False
+        except (exceptions.ConnectionError, exceptions.HTTPClientError):
+            return False
+        return True
+
+    return sdk.Worker(attempt, 0.4)
+
+
+def address(name: str) -> sdk.Item:
+    return {"TableName": TABLE, "Key": sdk.typed({"id": name})}
+
+
+def addition(name: str, amount: int) -> sdk.Item:
+    return address(name) | {
+        "UpdateExpression": "ADD balance :amount, changes :one",
+        "ExpressionAttributeValues": sdk.typed({":amount": amount, ":one": 1}),
+    }
+
+
+def items_of(client: Any, **options: Any) -> list[sdk.Item]:
+    return sorted(sdk.scan(client, TABLE, **options), key=lambda x: x["id"])
+
+
+def check_index(client: Any) -> None:
+    table, index = items_of(client, ConsistentRead=True), items_of(client, IndexName=INDEX)
+    assert index == table, f"the index has {index} instead of {table}"
+
+
+class Bank:
+    def __init__(self, cluster: SecureCluster, access_key: tuple[str, str], seed: int) -> None:
+        self.session = boto3.Session(*access_key)
+        self.clients = self.connect(cluster)
+        self.streams = self.connect(cluster, "dynamodbstreams")
+        table = sdk.create_table(
+            self.clients[0],
+            TABLE,
+            ["id"],
+            AttributeDefinitions=sdk.definitions(id="S", balance="N"),
+            GlobalSecondaryIndexes=[sdk.index(INDEX, "balance")],
+            StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"},
+        )
+        self.arn = table["TableArn"]
+        self.reader = sdk.StreamReader(self.streams[0], table["LatestStreamArn"])
+        self.streamed: dict[str, sdk.Item] = {}
+        self.histories: dict[str, list[checks.Write]] = {x: [] for x in TELLERS}
+        self.workers = {
+            "audit": start_worker(self.audit, self.clients, 0),
+            "stream": start_worker(self.read_stream, self.streams, 0),
+        }
+        for i, teller in enumerate(TELLERS):
+            step = functools.partial(self.transfer, teller, random.Random(f"{seed} {teller}"))
+            self.workers[teller] = start_worker(step, self.clients, i)
+
+    def connect(self, cluster: SecureCluster, service: str = "dynamodb") -> list[Any]:
+        config = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
+        options = {"verify": cluster.ca_file, "config": config}
+        urls = [f"https://127.0.0.1:{x}" for x in cluster.ports("dynamodb")]
+        return [self.session.client(service, endpoint_url=x, **options) for x in urls]
+
+    def limit_stream(self) -> None:
+        """The previous release lacks this tag."""
+        tags = sdk.tags({"covey:stream-retention-s": "600"})
+        self.clients[0].tag_resource(ResourceArn=self.arn, Tags=tags)
+
+    def transfer(self, teller: str, rng: random.Random, client: Any) -> None:
+        """Only the token keeps a retried transfer from applying twice."""
+        writes = self.histories[teller]
+        if not writes or math.isfinite(writes[-1].acknowledged):
+            source, target = rng.sample(ACCOUNTS, 2)
+            amount = rng.randint(1, 1000)
+            amounts = {teller: 1, source: -amount, target: amount}
+            writes.append(checks.Write(time.time(), amounts=amounts))
+        client.transact_write_items(
+            TransactItems=[{"Update": addition(*x)} for x in writes[-1].amounts.items()],
+            ClientRequestToken=f"{teller}-{len(writes)}",
+        )
+        writes[-1].acknowledged = time.time()
+
+    def audit(self, client: Any) -> None:
+        start = time.time()
+        gets = [{"Get": address(x)} for x in ACCOUNTS + TELLERS]
+        responses = client.transact_get_items(TransactItems=gets)["Responses"]
+        items = [sdk.plain(x["Item"]) for x in responses if "Item" in x]
+        checks.check_balances(items, self.histories, start, time.time())
+
+    def read_stream(self, client: Any) -> None:
+        for record in self.reader.read(client):
+            old, new = (sdk.plain(record["dynamodb"].get(x, {})) for x in ("OldImage", "NewImage"))
+            checks.apply_change(self.streamed, old, new)
+        self.reader.records.clear()
+
+    def progress(self) -> dict[str, int]:
+        return {name: x.progress() for name, x in self.workers.items()}
+
+    def stop(self) -> None:
+        sdk.stop_workers(list(self.workers.values()))
+
+    def finish(self) -> None:
+        def check_stream() -> None:
+            self.read_stream(self.streams[0])
+            table = {x["id"]: x for x in items_of(self.clients[0], ConsistentRead=True)}
+            assert self.streamed == table, f"the stream ends at {self.streamed}, not at {table}"
+
+        self.stop()
+        eventually(check_stream)
+        for client in self.clients:
+            self.audit(client)
+            eventually(functools.partial(check_index, client))
+
+    def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:
+        (client,) = self.connect(cluster)
+        checks.check_balances(items_of(client, ConsistentRead=True), self.histories, start, end)
+        eventually(lambda: check_index(client))

@@ -1,0 +1,78 @@
+"""One BullMQ queue, with a producer and a worker in each data centre."""
+
+import contextlib
+import re
+
+import redis
+
+from tests.harness.apps import App, jobs_of
+import checks
+from deployment import PASSWORD, WAIT_SECONDS, SecureCluster
+from monitoring import eventually
+
+JOBS_PER_PRODUCER = 10**9
+# How long the queue keeps a completed job.
+KEEP_SECONDS = 600
+PREFIX = "bull:soak:"
+
+
+def writes_of(app: App) -> dict[int, checks.Write]:
+    writes = {}
+    for event, job, time in re.findall(r"^(started|enqueued) (\d+) (\S+)\n", app.output(), re.M):
+        if event == "started":
+            writes[int(job)] = checks.Write(float(time))
+        else:
+            writes[int(job)].acknowledged = float(time)
+    return writes
+
+
+def jobs_that(event: str, *apps: App) -> list[int]:
+    return [int(x) for app in apps for x in re.findall(rf"^{event} (\d+)\s", app.output(), re.M)]
+
+
+def stored_jobs(cluster: SecureCluster) -> tuple[set[int], set[int]]:
+    """All jobs, and the completed ones. Each job must be in exactly one state."""
+    url = f"rediss://jobs:{PASSWORD}@127.0.0.1:{cluster.ports('redis')[0]}"
+    with redis.from_url(url, ssl_ca_certs=cluster.ca_file, socket_timeout=WAIT_SECONDS) as client:
+        snapshot = client.pipeline().keys(f"{PREFIX}job*[0-9]")
+        snapshot.zrange(f"{PREFIX}completed", 0, -1).zrange(f"{PREFIX}delayed", 0, -1)
+        snapshot.lrange(f"{PREFIX}wait", 0, -1).lrange(f"{PREFIX}active", 0, -1)
+        jobs, *states = ([int(x.split(b"job")[1]) for x in ids] for ids in snapshot.execute())
+    listed = [x for state in states for x in state]
+    assert len(listed) == len(set(listed)), "a job is listed twice"
+    assert not (odd := set(jobs) ^ set(listed)), f"jobs have failed, or lack data or a state: {odd}"
+    return set(jobs), set(states[0])
+
+
+class JobQueue:
+    def __init__(self, cluster: SecureCluster, stack: contextlib.ExitStack) -> None:
+        self.cluster = cluster
+        self.apps: dict[str, App] = {}
+        for i, (name, port) in enumerate(zip(cluster.nodes, cluster.ports("redis"))):
+            arguments = port, cluster.ca_file, PASSWORD, i * JOBS_PER_PRODUCER, KEEP_SECONDS
+            self.apps[name] = stack.enter_context(App("bullmq_soak.js", "run", *arguments))
+
+    def progress(self, victim: str) -> dict[str, int]:
+        """The clients of a faulty node wait for it."""
+        apps = {name: x for name, x in self.apps.items() if name != victim}
+        counts = {f"enqueued on {name}": len(jobs_that("enqueued", x)) for name, x in apps.items()}
+        return counts | {f"run on {name}": len(x.jobs()) for name, x in apps.items()}
+
+    def finish(self) -> None:
+        apps = list(self.apps.values())
+        enqueued = set(jobs_that("enqueued", *apps))
+
+        def check() -> None:
+            checks.check_jobs(enqueued, jobs_of(apps), jobs_that("completed", *apps))
+            jobs, completed = stored_jobs(self.cluster)
+            assert not (stuck := enqueued & (jobs - completed)), f"jobs are stuck: {stuck}"
+
+        eventually(check)
+
+    def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:
+        jobs, _ = stored_jobs(cluster)
+        for app in self.apps.values():
+            kept = {job: x for job, x in writes_of(app).items() if x.started > end - KEEP_SECONDS}
+            found = [x for x in kept if x in jobs]
+            assert found == list(kept)[: len(found)], f"the restored jobs have a gap: {found}"
+            checks.check_prefix(len(found), list(kept.values()), start, end)

@@ -1,0 +1,58 @@
+"""Django's Memcached backend, which must never return a replaced or deleted value."""
+
+import itertools
+import random
+import ssl
+
+from django.core.cache.backends.memcached import PyMemcacheCache
+from pymemcache.exceptions import MemcacheError  # type: ignore[import]
+
+from tests.harness.dynamodb_sdk import Worker, stop_workers
+from checks import CachedKey
+from deployment import SecureCluster
+
+KEYS = [f"page{i}" for i in range(30)]
+
+
+class PageCache:
+    def __init__(self, cluster: SecureCluster, seed: int) -> None:
+        tls = ssl.create_default_context(cafile=cluster.ca_file)
+        tls.load_cert_chain(cluster.certs / "pages.crt", cluster.certs / "pages.key")
+        options = {"tls_context": tls, "connect_timeout": 2, "timeout": 2, "dead_timeout": 10}
+        # One client per data centre, so that a key is written and read through different nodes.
+        self.caches = [
+            PyMemcacheCache(f"127.0.0.1:{x}", {"OPTIONS": options})
+            for x in cluster.ports("memcached")
+        ]
+        self.rng = random.Random(seed)
+        self.keys = {x: CachedKey() for x in KEYS}
+        self.values = itertools.count()
+        self.worker = Worker(self.step, 0.02)
+
+    def step(self) -> bool:
+        """Only hits count as progress, because an empty cache passes every check."""
+        cache, name = self.rng.choice(self.caches), self.rng.choice(KEYS)
+        key, draw = self.keys[name], self.rng.random()
+        try:
+            if draw < 0.6:
+                value = cache.get(name)
+                key.check_read(value)
+                return value is not None
+            if draw < 0.95:
+                value = next(self.values)
+                key.unacknowledged.add(value)
+                # Unlike set, set_many returns the keys that were not stored.
+                if not cache.set_many({name: value}):
+                    key.unacknowledged.remove(value)
+                    key.current = value
+            elif cache.delete(name):
+                key.current = None
+        except (MemcacheError, OSError):
+            cache.close()
+        return False
+
+    def progress(self) -> dict[str, int]:
+        return {"cache hits": self.worker.progress()}
+
+    def stop(self) -> None:
+        stop_workers([self.worker])
