@@ -126,9 +126,7 @@ replica_answer cache_host_state::execute(const request& x,
 void cache_host_state::forward(request&& x, core::member_index owner) {
   x.owner = owner;
   auto link = links_.find(owner);
-  if (link == links_.end() && x.client
-      && cache_->now_us() < connecting_until_us_
-      && node_->cluster.peers[owner].health == 0)
+  if (link == links_.end() && x.client && awaits_link(x))
     return hold(std::move(x));
   // A miss now is better than a hit that may never come.
   if (link == links_.end()
@@ -154,6 +152,17 @@ void cache_host_state::hold(request&& x) {
   if (held_.size() >= max_held_cache_requests)
     return refuse(x, errc::overloaded);
   held_.push_back(std::move(x));
+}
+
+bool cache_host_state::awaits_link(const request& x) const {
+  if (cache_->now_us() < connecting_until_us_
+      && node_->cluster.peers[x.owner].health == 0)
+    return true;
+  // Quick failures would use up the retries of a client, such as those for the
+  // lock of a PHP session, before the slot has moved.
+  return cache_->now_us() < suspending_until_us_ && x.verb == client_verb::put
+         && !x.op.key.empty() && cache_->settings().fails_over
+         && can_fail_over(*node_, cache_->view().cluster->epoch());
 }
 
 bool cache_host_state::is_responding(core::member_index owner) const {
@@ -355,8 +364,12 @@ cache_host_state::start(const cache_host_config& config,
       cache_->refresh();
       // Its clients may lose writes, and assume that a failed server loses its
       // items.
-      if (links_.erase(peer) != 0)
+      if (links_.erase(peer) != 0) {
         cache_->drop_source(peer);
+        suspending_until_us_
+          = cache_->now_us()
+            + core::lease_duration_us(cache_->view().cluster->epoch());
+      }
     },
     [this](drain_atom) {
       auto promise = self_->make_response_promise<bool>();

@@ -77,6 +77,8 @@ private:
   /// Removes the value that a failed write would have replaced.
   void invalidate(const request& x);
   void send_invalidations(core::member_index owner);
+  /// Whether the slot of a request should soon have an owner with a link.
+  bool awaits_link(const request& x) const;
   bool is_responding(core::member_index owner) const;
   void receive(replica_answers& batch);
   void tick();
@@ -93,6 +95,7 @@ private:
   core::failed_writes failed_writes_;
   std::mt19937_64 random_;
   uint64_t connecting_until_us_ = 0;
+  uint64_t suspending_until_us_ = 0;
   std::map<core::member_index, connections> links_;
   request_table<request> forwarded_;
   std::vector<request> held_;
