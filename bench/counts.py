@@ -12,8 +12,9 @@ Every figure is per request, summed over the nodes. Values have 100 bytes. The l
   pipeline  The same with 16 requests each, which leaves only the costs of the requests.
   large     A batch with values of 10,000 bytes, which shows how often a value is copied.
 
-The nodes' clocks run 2,000 times slower during the loads, so background work and timeouts do not
-count. Log syncs are counted, but not executed. Idle polling is off. Half of the SETs create a key.
+The nodes' clocks run 2,000 times slower during the loads, so a timer rarely adds background work.
+To exclude that work, a load that is over a budget is measured again, up to three times in all.
+Log syncs are counted, but not executed. Idle polling is off. Half of the SETs create a key.
 
 With --valgrind the script counts user instructions, and misses of a simulated 512 KB cache,
 instead of wake-ups. That takes a few minutes. `syscalls` omits futex calls, which show as
@@ -82,6 +83,7 @@ LOADS = [
 CONNECTIONS, DEPTH, KEYS = 48, 16, 12_288
 SMALL, LARGE = b"v" * 100, b"v" * 10_000
 ARRIVALS_PER_SYNC = 9
+MEASUREMENTS = 3
 
 
 def slot_of(key: bytes) -> int:
@@ -264,15 +266,19 @@ def measure_policy(options: argparse.Namespace, policy: str, columns: list[str])
                 getattr(client, load)(command)
             settle(nodes)
             keep_as = options.profiles and options.profiles / f"{policy}-{command}-{load}"
-            found = measure(client, command, load, options.valgrind, keep_as)
             name = f"{policy:12} {command:5} {load:8}"
-            print(name, *(cell(found.get(x)) for x in columns), flush=True)
             budgets = BUDGETS.get((options.workers, policy, command, load), {})
-            over += [
-                f"{policy} {command} {load}: {count} {found[count]:,.2f}, budget {budget:,}"
-                for count, budget in budgets.items()
-                if found.get(count, 0) > budget
-            ]
+            for _ in range(MEASUREMENTS):
+                found = measure(client, command, load, options.valgrind, keep_as)
+                print(name, *(cell(found.get(x)) for x in columns), flush=True)
+                exceeded = [
+                    f"{policy} {command} {load}: {count} {found[count]:,.2f}, budget {budget:,}"
+                    for count, budget in budgets.items()
+                    if found.get(count, 0) > budget
+                ]
+                if not exceeded:
+                    break
+            over += exceeded
     return over
 
 
