@@ -129,12 +129,15 @@ class Contestant(Protocol):
     def stop(self) -> None: ...
 
 
+def workers_per_node(nodes: int = NODES) -> int:
+    """The nodes share the default of one node: a worker for every two cores."""
+    return max(1, len(os.sched_getaffinity(0)) // 2 // nodes)
+
+
 def covey_cluster(asked: argparse.Namespace, nodes: Any, variant: Variant) -> Any:
     policy = variant.policy or asked.policy
     keyspace = {"policy": policy} | ({} if policy == "cache" else {"replication": NODES})
-    # The nodes share the default of one node: a worker for every two cores.
-    workers = max(1, len(os.sched_getaffinity(0)) // 2 // NODES)
-    cluster = nodes.Cluster(NODES, {"default": keyspace}, {"runtime.workers": workers})
+    cluster = nodes.Cluster(NODES, {"default": keyspace}, {"runtime.workers": workers_per_node()})
     if variant.baseline:
         program = asked.baseline.resolve() / "coveyd"
         for node in cluster:

@@ -31,6 +31,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import checkout  # noqa: F401
+from compare import workers_per_node
 from partitions import WAIT_SECONDS, partitions, wait_until_healthy
 from tests.harness import dynamodb
 from tests.harness.cluster import BIN, PORT_POOL, Certificates, wait_until
@@ -123,7 +124,7 @@ def covey_cluster(size: int, keys: int, has_sort_key: bool = False) -> Iterator[
     keyspaces = {"default": settings, "dynamodb": settings}
     with contextlib.ExitStack() as cleanup:
         certificates = cleanup.enter_context(contextlib.closing(Certificates(only_good=True)))
-        knobs = {"security.tls": "preferred"}
+        knobs = {"security.tls": "preferred", "runtime.workers": workers_per_node(size)}
         cluster = dynamodb.dynamodb_cluster(size, keyspaces, knobs, certificates)
         cleanup.callback(cluster.close)
         cleanup.callback(cluster.kill_all)

@@ -35,6 +35,7 @@ DYNALITE = ROOT / "build/dynalite/node_modules/.bin/dynalite"
 KEYS = 100_000
 VALUE_BYTES = 100
 HEADLINE_SECONDS = 10
+WORKERS = f"Workers per node: {compare.workers_per_node()}."
 ONE_PUT, ONE_GET = Cell(1, 0), Cell(1, 100)
 CELLS = [PUTS, GETS, ONE_PUT, ONE_GET]
 WORKLOADS = {
@@ -106,7 +107,7 @@ def throughput_row(scale: Scale, protocol: str, policy: str, runs: list[Rounds])
     table = Table(
         ["Protocol", "Policy", "Writes/s", "Reads/s", "Write p99, ms", "Read p99, ms"]
         + ["Single write, ms", "Single read, ms"],
-        caption=scale.medians(f"{scale.seconds} s"),
+        caption=f"{scale.medians(f'{scale.seconds} s')} {WORKERS}",
     )
     busy, single = runs[:2], runs[2:]
     table.add(
@@ -212,7 +213,8 @@ def headlines(scale: Scale) -> Tables:
         one_policy("Native", "lww", scale)["throughput"],
     ]
     kept = [i for i, name in enumerate(measured[0].columns) if "p99" not in name]
-    table = Table([measured[0].columns[i] for i in kept], caption=f"Runs of {scale.seconds} s.")
+    table = Table([measured[0].columns[i] for i in kept])
+    table.caption = f"Runs of {scale.seconds} s. {WORKERS}"
     for x in measured:
         table.add(*(x.rows[0][i] for i in kept), samples=x.samples[0])
     return {"headlines": table}
