@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import time
 
 import redis
 
@@ -18,11 +19,11 @@ PREFIX = "bull:soak:"
 
 def writes_of(app: App) -> dict[int, checks.Write]:
     writes = {}
-    for event, job, time in re.findall(r"^(started|enqueued) (\d+) (\S+)\n", app.output(), re.M):
+    for event, job, when in re.findall(r"^(started|enqueued) (\d+) (\S+)\n", app.output(), re.M):
         if event == "started":
-            writes[int(job)] = checks.Write(float(time))
+            writes[int(job)] = checks.Write(float(when))
         else:
-            writes[int(job)].acknowledged = float(time)
+            writes[int(job)].acknowledged = float(when)
     return writes
 
 
@@ -48,6 +49,8 @@ class JobQueue:
     def __init__(self, cluster: SecureCluster, stack: contextlib.ExitStack) -> None:
         self.cluster = cluster
         self.apps: dict[str, App] = {}
+        # For each job, a time by which its completion was acknowledged.
+        self.completed_by: dict[int, float] = {}
         for i, (name, port) in enumerate(zip(cluster.nodes, cluster.ports("redis"))):
             arguments = port, cluster.ca_file, PASSWORD, i * JOBS_PER_PRODUCER, KEEP_SECONDS
             self.apps[name] = stack.enter_context(App("bullmq_soak.js", "run", *arguments))
@@ -57,6 +60,14 @@ class JobQueue:
         apps = {name: x for name, x in self.apps.items() if name != victim}
         counts = {f"enqueued on {name}": len(jobs_that("enqueued", x)) for name, x in apps.items()}
         return counts | {f"run on {name}": len(x.jobs()) for name, x in apps.items()}
+
+    def check(self) -> None:
+        """Must run throughout the test, because the queue removes old jobs."""
+        for job in jobs_that("completed", *self.apps.values()):
+            self.completed_by.setdefault(job, time.time())
+        start = time.time()
+        jobs, completed = stored_jobs(self.cluster)
+        self.check_snapshot(jobs, completed, start, time.time())
 
     def finish(self) -> None:
         apps = list(self.apps.values())
@@ -70,9 +81,14 @@ class JobQueue:
         eventually(check)
 
     def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:
-        jobs, _ = stored_jobs(cluster)
+        self.check_snapshot(*stored_jobs(cluster), start, end)
+
+    def check_snapshot(self, jobs: set[int], completed: set[int], start: float, end: float) -> None:
+        undone = [x for x in jobs - completed if self.completed_by.get(x, start) < start]
+        assert not undone, f"jobs are no longer completed: {undone}"
         for app in self.apps.values():
             kept = {job: x for job, x in writes_of(app).items() if x.started > end - KEEP_SECONDS}
             found = [x for x in kept if x in jobs]
-            assert found == list(kept)[: len(found)], f"the restored jobs have a gap: {found}"
+            lost = set(list(kept)[: len(found)]) - jobs
+            assert not lost, f"jobs are lost: {sorted(lost)}"
             checks.check_prefix(len(found), list(kept.values()), start, end)

@@ -88,6 +88,7 @@ class Soak:
             monitoring.wait_until_clear()
             report("  cleared")
             self.wait_for_progress()
+            self.queue.check()
             self.resources.sample(self.cluster.founders)
 
     def check_restore(self, backup: Backup, moment: float) -> None:
@@ -102,6 +103,7 @@ class Soak:
     def run(self, seconds: int) -> None:
         restore_share = self.rng.random()
         self.upgrade()
+        self.queue.check()
         report("apply users and quotas, and start the backup and Prometheus")
         self.cluster.apply_description()
         self.cluster.split_table()
