@@ -31,7 +31,7 @@ RETRYABLE = {
 }
 
 
-def start_worker(step: Callable[[Any], None], clients: list[Any], first: int) -> sdk.Worker:
+def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) -> sdk.Worker:
     """Uses the nodes in turn, so a failed step is retried in another data centre."""
     turns = collections.deque(clients)
     turns.rotate(first)
@@ -39,7 +39,7 @@ def start_worker(step: Callable[[Any], None], clients: list[Any], first: int) ->
     def attempt() -> bool:
         turns.rotate()
         try:
-            step(turns[0])
+            return step(turns[0])
         except exceptions.ClientError as error:
             reasons = error.response.get("CancellationReasons") or [error.response["Error"]]
             if {x["Code"] for x in reasons} - {"None"} - RETRYABLE:
@@ -47,7 +47,6 @@ def start_worker(step: Callable[[Any], None], clients: list[Any], first: int) ->
             return False
         except (exceptions.ConnectionError, exceptions.HTTPClientError):
             return False
-        return True
 
     return sdk.Worker(attempt, 0.4)
 
@@ -88,9 +87,11 @@ class Bank:
         self.arn = table["TableArn"]
         self.reader = sdk.StreamReader(self.streams[0], table["LatestStreamArn"])
         self.streamed: dict[str, sdk.Item] = {}
+        self.indexed: set[tuple[str, int]] = set()
         self.histories: dict[str, list[checks.Write]] = {x: [] for x in TELLERS}
         self.workers = {
             "audit": start_worker(self.audit, self.clients, 0),
+            "index": start_worker(self.read_index, self.clients, 0),
             "stream": start_worker(self.read_stream, self.streams, 0),
         }
         for i, teller in enumerate(TELLERS):
@@ -108,7 +109,7 @@ class Bank:
         tags = sdk.tags({"covey:stream-retention-s": "600"})
         self.clients[0].tag_resource(ResourceArn=self.arn, Tags=tags)
 
-    def transfer(self, teller: str, rng: random.Random, client: Any) -> None:
+    def transfer(self, teller: str, rng: random.Random, client: Any) -> bool:
         """Only the token keeps a retried transfer from applying twice."""
         writes = self.histories[teller]
         if not writes or math.isfinite(writes[-1].acknowledged):
@@ -121,19 +122,31 @@ class Bank:
             ClientRequestToken=f"{teller}-{len(writes)}",
         )
         writes[-1].acknowledged = time.time()
+        return True
 
-    def audit(self, client: Any) -> None:
+    def audit(self, client: Any) -> bool:
         start = time.time()
         gets = [{"Get": address(x)} for x in ACCOUNTS + TELLERS]
         responses = client.transact_get_items(TransactItems=gets)["Responses"]
         items = [sdk.plain(x["Item"]) for x in responses if "Item" in x]
         checks.check_balances(items, self.histories, start, time.time())
+        return True
 
-    def read_stream(self, client: Any) -> None:
+    def read_index(self, client: Any) -> bool:
+        """Returns whether the index has a new version of an item."""
+        versions = {(x["id"], x["changes"]) for x in items_of(client, IndexName=INDEX)}
+        has_advanced = not versions <= self.indexed
+        self.indexed |= versions
+        return has_advanced
+
+    def read_stream(self, client: Any) -> bool:
+        """Returns whether there were new records."""
         for record in self.reader.read(client):
             old, new = (sdk.plain(record["dynamodb"].get(x, {})) for x in ("OldImage", "NewImage"))
             checks.apply_change(self.streamed, old, new)
+        has_advanced = bool(self.reader.records)
         self.reader.records.clear()
+        return has_advanced
 
     def progress(self) -> dict[str, int]:
         return {name: x.progress() for name, x in self.workers.items()}

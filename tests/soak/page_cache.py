@@ -20,25 +20,25 @@ class PageCache:
         tls.load_cert_chain(cluster.certs / "pages.crt", cluster.certs / "pages.key")
         options = {"tls_context": tls, "connect_timeout": 2, "timeout": 2, "dead_timeout": 10}
         # One client per data centre, so that a key is written and read through different nodes.
-        self.caches = [
-            PyMemcacheCache(f"127.0.0.1:{x}", {"OPTIONS": options})
-            for x in cluster.ports("memcached")
-        ]
+        self.caches = {
+            node: PyMemcacheCache(f"127.0.0.1:{port}", {"OPTIONS": options})
+            for node, port in zip(cluster.nodes, cluster.ports("memcached"))
+        }
+        self.hits = dict.fromkeys(self.caches, 0)
         self.rng = random.Random(seed)
         self.keys = {x: CachedKey() for x in KEYS}
         self.values = itertools.count()
         self.worker = Worker(self.step, 0.02)
 
-    def step(self) -> bool:
-        """Only hits count as progress, because an empty cache passes every check."""
-        cache, name = self.rng.choice(self.caches), self.rng.choice(KEYS)
-        key, draw = self.keys[name], self.rng.random()
+    def step(self) -> None:
+        node, name = self.rng.choice(list(self.caches)), self.rng.choice(KEYS)
+        cache, key, draw = self.caches[node], self.keys[name], self.rng.random()
         try:
             if draw < 0.6:
                 value = cache.get(name)
                 key.check_read(value)
-                return value is not None
-            if draw < 0.95:
+                self.hits[node] += value is not None
+            elif draw < 0.95:
                 value = next(self.values)
                 key.unacknowledged.add(value)
                 # Unlike set, set_many returns the keys that were not stored.
@@ -49,10 +49,12 @@ class PageCache:
                 key.current = None
         except (MemcacheError, OSError):
             cache.close()
-        return False
 
-    def progress(self) -> dict[str, int]:
-        return {"cache hits": self.worker.progress()}
+    def progress(self, victim: str) -> dict[str, int]:
+        """Only hits count, because an empty cache passes every check."""
+        if self.worker.failure:
+            raise self.worker.failure
+        return {f"cache hits on {node}": x for node, x in self.hits.items() if node != victim}
 
     def stop(self) -> None:
         stop_workers([self.worker])

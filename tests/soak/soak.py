@@ -54,7 +54,7 @@ class Soak:
 
     def progress(self, victim: str = "") -> dict[str, int]:
         """Fails if an application has seen a broken guarantee."""
-        return self.bank.progress() | self.cache.progress() | self.queue.progress(victim)
+        return self.bank.progress() | self.cache.progress(victim) | self.queue.progress(victim)
 
     def wait_for_progress(self, victim: str = "") -> None:
         for name, count in self.progress(victim).items():
