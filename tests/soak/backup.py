@@ -9,6 +9,7 @@ from deployment import WAIT_SECONDS, SecureCluster
 
 class Backup:
     def __init__(self, cluster: SecureCluster) -> None:
+        self.cluster = cluster
         key = cluster.home / "backup.key"
         key.write_text(secrets.token_hex(32))
         self.arguments = cluster.home / "archive", "--secrets-key-file", key
@@ -29,10 +30,20 @@ class Backup:
             "the archiver adds points",
         )
 
+    def wait_until_archived(self, moment: float) -> None:
+        """Afterwards, every keyspace has a point, and none up to `moment` is still to come."""
+
+        def is_archived() -> bool:
+            status = self.cluster.status("n1")
+            return bool(status and status["statistics"]["backup.newest_point_s"] > moment)
+
+        wait_until(is_archived, WAIT_SECONDS, "all keyspaces are archived")
+
     def snapshot_interval(self, keyspace: str, moment: float) -> tuple[float, float]:
         """The last point up to `moment` was read between its predecessor's time and its own."""
         *_, start, end = (x for x in self.point_times(keyspace) if x <= moment)
         return start, end
 
     def restore(self, target: SecureCluster, moment: float) -> None:
+        self.wait_until_archived(moment)
         target.run("restore", *self.arguments, "--at", time_text(moment), "--replication", 1)

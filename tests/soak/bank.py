@@ -14,7 +14,7 @@ from botocore.config import Config
 
 from tests.harness import dynamodb_sdk as sdk
 import checks
-from deployment import SecureCluster
+from deployment import WAIT_SECONDS, SecureCluster
 from monitoring import eventually
 
 TABLE = "Accounts"
@@ -29,6 +29,9 @@ RETRYABLE = {
     "TransactionConflict",
     "TransactionInProgressException",
 }
+# Workers soon try another node. The set-up and the final checks wait for a busy one.
+IMPATIENT = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
+PATIENT = Config(read_timeout=WAIT_SECONDS, retries={"total_max_attempts": 10})
 
 
 def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) -> sdk.Worker:
@@ -89,17 +92,20 @@ class Bank:
         self.streamed: dict[str, sdk.Item] = {}
         self.indexed: set[tuple[str, int]] = set()
         self.histories: dict[str, list[checks.Write]] = {x: [] for x in TELLERS}
+        clients = self.connect(cluster, "dynamodb", IMPATIENT)
+        streams = self.connect(cluster, "dynamodbstreams", IMPATIENT)
         self.workers = {
-            "audit": start_worker(self.audit, self.clients, 0),
-            "index": start_worker(self.read_index, self.clients, 0),
-            "stream": start_worker(self.read_stream, self.streams, 0),
+            "audit": start_worker(self.audit, clients, 0),
+            "index": start_worker(self.read_index, clients, 0),
+            "stream": start_worker(self.read_stream, streams, 0),
         }
         for i, teller in enumerate(TELLERS):
             step = functools.partial(self.transfer, teller, random.Random(f"{seed} {teller}"))
-            self.workers[teller] = start_worker(step, self.clients, i)
+            self.workers[teller] = start_worker(step, clients, i)
 
-    def connect(self, cluster: SecureCluster, service: str = "dynamodb") -> list[Any]:
-        config = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
+    def connect(
+        self, cluster: SecureCluster, service: str = "dynamodb", config: Config = PATIENT
+    ) -> list[Any]:
         options = {"verify": cluster.ca_file, "config": config}
         urls = [f"https://127.0.0.1:{x}" for x in cluster.ports("dynamodb")]
         return [self.session.client(service, endpoint_url=x, **options) for x in urls]
@@ -159,11 +165,11 @@ class Bank:
             self.read_stream(self.streams[0])
             table = {x["id"]: x for x in items_of(self.clients[0], ConsistentRead=True)}
             assert self.streamed == table, f"the stream ends at {self.streamed}, not at {table}"
+            checks.check_balances(table.values(), self.histories, math.inf, math.inf)
 
         self.stop()
         eventually(check_stream)
         for client in self.clients:
-            self.audit(client)
             eventually(functools.partial(check_index, client))
 
     def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:

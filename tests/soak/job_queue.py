@@ -7,6 +7,7 @@ import time
 import redis
 
 from tests.harness.apps import App, jobs_of
+from tests.harness.programs import wait_until
 import checks
 from deployment import PASSWORD, WAIT_SECONDS, SecureCluster
 from monitoring import eventually
@@ -31,14 +32,23 @@ def jobs_that(event: str, *apps: App) -> list[int]:
     return [int(x) for app in apps for x in re.findall(rf"^{event} (\d+)\s", app.output(), re.M)]
 
 
-def stored_jobs(cluster: SecureCluster) -> tuple[set[int], set[int]]:
-    """All jobs, and the completed ones. Each job must be in exactly one state."""
+def read_queue(cluster: SecureCluster) -> list[list[int]] | None:
+    """All jobs, and then those in each state. None after an error, as during an election."""
     url = f"rediss://jobs:{PASSWORD}@127.0.0.1:{cluster.ports('redis')[0]}"
     with redis.from_url(url, ssl_ca_certs=cluster.ca_file, socket_timeout=WAIT_SECONDS) as client:
         snapshot = client.pipeline().keys(f"{PREFIX}job*[0-9]")
         snapshot.zrange(f"{PREFIX}completed", 0, -1).zrange(f"{PREFIX}delayed", 0, -1)
         snapshot.lrange(f"{PREFIX}wait", 0, -1).lrange(f"{PREFIX}active", 0, -1)
-        jobs, *states = ([int(x.split(b"job")[1]) for x in ids] for ids in snapshot.execute())
+        try:
+            return [[int(x.split(b"job")[1]) for x in ids] for ids in snapshot.execute()]
+        except redis.RedisError as error:
+            print(f"cannot read the queue: {error}")
+            return None
+
+
+def stored_jobs(cluster: SecureCluster) -> tuple[set[int], set[int]]:
+    """All jobs, and the completed ones. Each job must be in exactly one state."""
+    jobs, *states = wait_until(lambda: read_queue(cluster), WAIT_SECONDS, "the queue is read")
     listed = [x for state in states for x in state]
     assert len(listed) == len(set(listed)), "a job is listed twice"
     assert not (odd := set(jobs) ^ set(listed)), f"jobs have failed, or lack data or a state: {odd}"

@@ -111,6 +111,7 @@ class Soak:
         monitoring = self.stack.enter_context(closing(Monitoring(self.cluster)))
         backup = self.stack.enter_context(closing(Backup(self.cluster)))
         backup.wait_for_points(2)
+        backup.wait_until_archived(0)
         monitoring.wait_until_clear()
         start = time.time()
         self.run_round(monitoring, backup)
