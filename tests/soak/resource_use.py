@@ -32,11 +32,13 @@ class ResourceUse:
             self.samples[x.name, "disk MB"].append(disk_mb(x.data))
             self.samples[x.name, "descriptors"].append(len(os.listdir(f"/proc/{x.process.pid}/fd")))
 
-    def judge(self, seconds: float) -> None:
+    def judge(self, seconds: float, restarted: set[str]) -> None:
+        """The memory of a restarted node mostly depends on the time since its last start."""
         for (node, resource), samples in self.samples.items():
             print(f"{node} {resource} in each third:", *checks.medians_of_thirds(samples))
         if seconds < MIN_JUDGED_SECONDS:
             print(f"Growth is not judged in runs below {MIN_JUDGED_SECONDS} s.")
             return
         for (node, resource), samples in self.samples.items():
-            checks.check_level(node, resource, samples)
+            if resource != "memory MB" or node not in restarted:
+                checks.check_level(node, resource, samples)

@@ -122,7 +122,7 @@ class Soak:
         self.bank.finish()
         self.queue.finish()
         self.check_restore(backup, start + restore_share * elapsed)
-        self.resources.judge(elapsed)
+        self.resources.judge(elapsed, {x.name for x in self.killable})
 
 
 def main() -> None:
