@@ -54,7 +54,7 @@ class Soak:
 
     def progress(self, victim: str = "") -> dict[str, int]:
         """Fails if an application has seen a broken guarantee."""
-        return self.bank.progress() | self.cache.progress() | self.queue.progress(victim)
+        return self.bank.progress() | self.cache.progress(victim) | self.queue.progress(victim)
 
     def wait_for_progress(self, victim: str = "") -> None:
         for name, count in self.progress(victim).items():
@@ -88,6 +88,7 @@ class Soak:
             monitoring.wait_until_clear()
             report("  cleared")
             self.wait_for_progress()
+            self.queue.check()
             self.resources.sample(self.cluster.founders)
 
     def check_restore(self, backup: Backup, moment: float) -> None:
@@ -102,6 +103,7 @@ class Soak:
     def run(self, seconds: int) -> None:
         restore_share = self.rng.random()
         self.upgrade()
+        self.queue.check()
         report("apply users and quotas, and start the backup and Prometheus")
         self.cluster.apply_description()
         self.cluster.split_table()
@@ -109,6 +111,7 @@ class Soak:
         monitoring = self.stack.enter_context(closing(Monitoring(self.cluster)))
         backup = self.stack.enter_context(closing(Backup(self.cluster)))
         backup.wait_for_points(2)
+        backup.wait_until_archived(0)
         monitoring.wait_until_clear()
         start = time.time()
         self.run_round(monitoring, backup)
@@ -119,7 +122,7 @@ class Soak:
         self.bank.finish()
         self.queue.finish()
         self.check_restore(backup, start + restore_share * elapsed)
-        self.resources.judge(elapsed)
+        self.resources.judge(elapsed, {x.name for x in self.killable})
 
 
 def main() -> None:
