@@ -48,7 +48,8 @@ void replica_freshness::note_applied(const raft::group_state& group) {
       || group.entries.term_at(group.applied) != term_)
     return;
   auto has_newest = group.applied >= newest_.index;
-  current_ms_ = (has_newest ? newest_ : awaited_).at_ms;
+  // The last contact with a member that has since been lost has the time 0.
+  current_ms_ = std::max(current_ms_, (has_newest ? newest_ : awaited_).at_ms);
   awaited_ = has_newest ? commit{} : newest_;
 }
 

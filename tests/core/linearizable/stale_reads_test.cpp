@@ -82,6 +82,9 @@ CAF_TEST(
   group.applied = 8;
   x.note_applied(group);
   CAF_CHECK(x.current_ms() == 300U);
+  x.renew(0);
+  x.note_applied(group);
+  CAF_CHECK(x.current_ms() == 300U);
 }
 
 CAF_TEST(the commit of a new leader counts only with its first entry) {
