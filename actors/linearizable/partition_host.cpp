@@ -13,6 +13,8 @@ namespace {
 constexpr uint64_t report_period_ms = 250;
 /// Replicas that were reloaded after a storage error may fail again so soon.
 constexpr uint64_t failing_period_ms = 10'000;
+/// On a full disk, every reload fails.
+constexpr uint64_t failure_log_period_ms = 60'000;
 constexpr uint64_t proposal_turn_ms = 2000;
 constexpr auto proposal_timeout = std::chrono::seconds{10};
 /// After a turn this long, other actors and the sockets get time first.
@@ -330,12 +332,15 @@ void partition_host_state::run_turn() {
           "partition {} of keyspace {} if a majority with room has it; free "
           "space or add a node, and the copy returns",
           id.index, ks.name);
-  if (out.failure != storage::status::ok) {
+  if (out.failure != storage::status::ok)
+    times_.next_load = now_us() / 1000 + config_.retry_ms;
+  if (out.failure != storage::status::ok
+      && start_us / 1000 >= times_.next_failure_log) {
     node_->log->error(
       "partition-host: a storage operation failed ({}); the Raft replicas of "
       "worker {} are stopped and will be reloaded; check the disk",
       to_string(out.failure), node_->worker.index);
-    times_.next_load = now_us() / 1000 + config_.retry_ms;
+    times_.next_failure_log = start_us / 1000 + failure_log_period_ms;
   }
   if (out.failure == storage::status::failed)
     times_.failing_until = now_us() / 1000 + failing_period_ms;

@@ -102,6 +102,7 @@ private:
     uint64_t last_tick = 0;
     uint64_t next_load = 0;
     uint64_t failing_until = 0;
+    uint64_t next_failure_log = 0;
     uint64_t next_proposal = 0;
     /// Since when a keyspace has been waiting to be founded or closed.
     std::optional<uint64_t> change_pending;

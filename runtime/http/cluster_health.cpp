@@ -96,8 +96,10 @@ constexpr member_rule member_rules[] = {
    "Free some space or add a node before the disk is full.",
    "troubleshoot.md#a-disk-is-full",
    [](const member_facts& m) {
-     return !m.row.disk_full() && m.row.disk_free() != 0
-            && m.row.disk_free() < min_free_disk_bytes;
+     // The figure from gossip can be a minute old.
+     auto free
+       = m.has_reported() ? m["engine.disk_free_bytes"] : m.row.disk_free();
+     return !m.row.disk_full() && free != 0 && free < min_free_disk_bytes;
    }},
   {severity::warning, "Linearizable data cannot be converted to sorted runs",
    "Writes stay slow until the disk has room for that. The node's log has the "

@@ -76,6 +76,16 @@ CAF_TEST(the most severe problem comes first) {
                               "backup is over two days old");
 }
 
+CAF_TEST(the warning about free disk ends with the next report of the member) {
+  survey.status.mutable_members(1)->set_disk_free(1);
+  auto& free = *survey.reports["n2"].mutable_status()->add_statistics();
+  free.set_name("engine.disk_free_bytes");
+  free.set_value(1);
+  CAF_CHECK_EQUAL(problems(), "Less than 2 GB of free disk: n2");
+  free.set_value(uint64_t{3} << 30);
+  CAF_CHECK_EQUAL(problems(), "");
+}
+
 CAF_TEST(a partition that an older release leads does not lack a leader) {
   add_partition_led_by("n2");
   survey.reports.erase("n2");
