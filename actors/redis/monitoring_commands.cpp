@@ -256,9 +256,9 @@ void set_notifications(redis_host& host, const std::string& text,
       && std::none_of(names.begin(), names.end(), [&](const auto& name) {
            return has_leaders(host, core::keyspace_id(name));
          }))
-    return done(reply::error(
-      "ERR keyspace notifications need a keyspace with the policy "
-      "'linearizable': create one, and list it in redis.databases"));
+    return done(
+      reply::error("ERR keyspace notifications need a keyspace with the policy "
+                   "'linearizable': create one with --serves redis:N"));
   host.pubsub().changes().set_flags(*flags, [done] {
     done(reply::ok());
   });

@@ -298,7 +298,7 @@ reply needs_linearizable(const core::command_spec& spec) {
     "ERR the command '" + std::string{spec.name}
     + "' needs a keyspace with the policy 'linearizable': "
       "start a new node with --preset=redis, or create such a "
-      "keyspace and list it in redis.databases");
+      "keyspace with --serves redis:N");
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {

@@ -390,11 +390,11 @@ void conversion::summarize() const {
     return;
   }
   print(target_name_ + ": " + std::to_string(keys_) + " keys copied from "
-        + opts_.source
-        + " and verified\nNext, switch the clients and redis.databases to "
-        + target_name_ + ". Then run 'covey keyspace remove " + opts_.source
-        + " --yes'.\nTo keep using " + opts_.source + " instead, run "
-        + unlock_command() + ".\n");
+        + opts_.source + " and verified\nNext, switch the clients to "
+        + target_name_ + ", and a Redis database with 'covey keyspace alter "
+        + target_name_ + " --serves redis:N'. Then run 'covey keyspace remove "
+        + opts_.source + " --yes'.\nTo keep using " + opts_.source
+        + " instead, run " + unlock_command() + ".\n");
 }
 
 int conversion::run() {

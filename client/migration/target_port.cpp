@@ -185,10 +185,11 @@ target_port::find_database(const std::string& keyspace) {
     return kv_.remove(probe_key, how);
   });
   if (!result)
-    report_.stop("--redis-port does not lead to keyspace " + keyspace
-                   + "; it must be the redis.port of the node, whose "
-                     "redis.databases must list the keyspace",
-                 exits::usage);
+    report_.stop(
+      "--redis-port does not lead to keyspace " + keyspace
+        + "; it must be the redis.port of the node, and the keyspace must "
+          "serve a database (covey keyspace alter NAME --serves redis:N)",
+      exits::usage);
   return report_.ok() ? result : std::nullopt;
 }
 
