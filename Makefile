@@ -2,7 +2,8 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-JOBS ?= $(shell nproc)
+# One compiler for each core, and at most one for each 2.5 GB of memory.
+JOBS ?= $(shell awk -v n=$$(nproc) '/^MemTotal/ {m = int($$2 / 2500000); print (m < 1 ? 1 : m < n ? m : n)}' /proc/meminfo)
 SEEDS ?= 200
 SANITIZER_SEEDS ?= 20
 folders := core messages storage actors runtime client tests bench examples
@@ -55,13 +56,17 @@ sanitized: ## Build the programs and the unit tests with ASan and UBSan in build
 	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-slow, test-soak, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-slow test-soak test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
 	@cmake --build --preset release -j $(JOBS) --target covey_slow_programs
 	@$(call run_tests,release,slow)
+
+.PHONY: test-soak
+test-soak: ## Run make soak with each fault once
+	$(MAKE) soak SECONDS=0 SEED=1
 
 .PHONY: test-fuzzers
 test-fuzzers: setup-all ## Run each fuzzer for 30 seconds

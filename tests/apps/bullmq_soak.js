@@ -10,6 +10,8 @@ const print = (line) => void writeSync(1, `${line}\n`);
 export async function run(port, caFile, password, first, keepSeconds) {
   const tls = { ca: readFileSync(caFile) };
   const connection = { host: "127.0.0.1", port: Number(port), username: "jobs", password, tls, retryStrategy: () => 500 };
+  // Otherwise a worker marks its job as failed after 20 attempts to reconnect.
+  connection.maxRetriesPerRequest = null;
   // Successive faults can stall the same job.
   const options = { connection, concurrency: 4, maxStalledCount: 100, removeOnComplete: { age: Number(keepSeconds) } };
   new Worker("soak", async (job) => print(`ran ${job.data.n}`), options)

@@ -77,7 +77,7 @@ class Deployment(SecureCluster):
         self.founders = list(self)
         members = ",".join(f"{x.name}={x.address} dc={CENTRES[x.name]}" for x in self)
         for node in *self.founders, self.spare:
-            # --join cannot name data centres.
+            # The release has no --join.
             del node.knobs["join"]
             node.knobs |= {
                 "cluster.members": members,
