@@ -7,12 +7,13 @@ set(used_by_another ON)
 if(PROJECT_IS_TOP_LEVEL)
   set(used_by_another OFF)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-  # Checks stay on in release, but debug information of every template does not
-  # pay for its disk. A request runs through much code once, and touches the fewest cache
-  # lines if each function starts a line and has no padding inside.
-  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -fno-plt")
+  # Checks stay on in release. A request runs through much code once, and touches the fewest
+  # cache lines if each function starts a line and has no padding inside.
+  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-plt")
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     string(APPEND CMAKE_CXX_FLAGS_RELEASE " -falign-functions=64 -fno-align-jumps -fno-align-loops")
+    # GCC collects no garbage below this many KB, which most units need anyway.
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " --param=ggc-min-heapsize=1200000")
   endif()
 endif()
 option(COVEY_CLIENT_ONLY "Build nothing but the client library" ${used_by_another})
@@ -32,10 +33,15 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 
 find_program(CCACHE ccache)
+find_library(MIMALLOC mimalloc)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # What was compiled in one checkout is found from another.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-    CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+  set(environment CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+  if(PROJECT_IS_TOP_LEVEL AND MIMALLOC AND NOT CMAKE_CROSSCOMPILING)
+    # The compiler is faster with this allocator, and without a separate preprocessor run.
+    list(APPEND environment LD_PRELOAD=${MIMALLOC} CCACHE_DEPEND=1)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${environment} ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD AND PROJECT_IS_TOP_LEVEL)
@@ -120,8 +126,8 @@ string(JOIN "|" cold_sources
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
   "client/(archive|backup|command|description|dynamodb|import|migration)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
-  "runtime/(config/|http/|startup/)"
-  "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning)")
+  "runtime/(config/|http/|startup/|.*_reference)"
+  "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning|wiring)")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 # A sanitizer build has the same ones, so that it finds no missing include that a release build hides.
@@ -139,7 +145,7 @@ function(covey_unity target)
     if(path MATCHES "^(${cold_sources})")
       set(kind cold)
     endif()
-    math(EXPR unit "${${kind}} / 24")
+    math(EXPR unit "${${kind}} / 56")
     math(EXPR ${kind} "${${kind}} + 1")
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${kind}${unit})
     if(NOT COVEY_SANITIZE)
