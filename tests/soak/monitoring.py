@@ -57,6 +57,8 @@ class Monitoring:
         self.port = PORT_POOL.take()
         home = cluster.home
         rules = (ROOT / "configs/monitoring/alerts.yml").read_text()
+        # Otherwise one counted failure would keep its alert firing for minutes.
+        rules = re.sub(r"(increase\(\w+)\[5m\]", r"\1[30s]", rules)
         (home / "alerts.yml").write_text(re.sub(r"(for: \d+)m", r"\1s", rules))
         job = {
             "job_name": "covey",
