@@ -56,7 +56,12 @@ def stream_of(client: Any, key: bytes) -> Any:
     """Leaves out what describes the server's own data structures."""
     reply = client.execute_command("XINFO", "STREAM", key, "FULL", "COUNT", 0)
     pairs = zip(reply[::2], reply[1::2], strict=True)
-    return {name: value for name, value in pairs if not name.startswith(b"radix")}
+    stream = {name: value for name, value in pairs if not name.startswith(b"radix")}
+    for consumer in (x for group in stream[b"groups"] for x in group[-1]):
+        # Redis 7.2 added this field, and covey replies as 7.0 does.
+        if consumer[4] == b"active-time":
+            del consumer[4:6]
+    return stream
 
 
 def contents(client: Any) -> dict[bytes, Any]:

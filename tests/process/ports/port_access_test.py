@@ -42,7 +42,8 @@ class PortAccessTest(RedisCase):
             socket_timeout=WAIT_SECONDS,
             **options,
         )
-        self.addCleanup(client.connection_pool.disconnect)
+        # Keeps the client alive: redis-py 6 closes the connections of a client that it collects.
+        self.addCleanup(lambda: client.connection_pool.disconnect())
         return client
 
     def certificate(self) -> dict[str, str]:

@@ -5,6 +5,7 @@ import socket
 import ssl
 import struct
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness import dynamodb
@@ -206,9 +207,14 @@ class LoginTest(PortsCase):
             others.append((self.connect(port), b""))
             others += [(self.connect(port, anonymous), x) for x in (b"", b"G", EXCHANGES[port][0])]
         self.assertTrue(is_open_after(*others[-1]))
-        wait_until(
-            lambda: not sum(is_open_after(*x) for x in others), WAIT_SECONDS, "they are closed"
-        )
+
+        def is_open(other: tuple[socket.socket, bytes]) -> bool:
+            # Python 3.13 can report the error of a failed TLS write again on the same thread,
+            # for another connection.
+            with ThreadPoolExecutor(1) as thread:
+                return thread.submit(is_open_after, *other).result()
+
+        wait_until(lambda: not sum(map(is_open, others)), WAIT_SECONDS, "they are closed")
         for port, connection in [*users, ("redis.port", by_password)]:
             self.check_served(port, connection)
         self.assertIn("node: closing the connection of an anon", self.cluster["n1"].log_text())

@@ -244,7 +244,9 @@ class OperatorTest(EventsCase):
     def test_errors_of_scripts_count_under_their_own_code(self) -> None:
         with self.fails("OVER_QUOTA"):
             self.client().eval("return redis.error_reply('OVER_QUOTA exceeded')", 0)
-        self.assertEqual(self.client().info("errorstats")["errorstat_OVER_QUOTA"], "count=1")
+        # Newer versions of redis-py parse the value.
+        counted = self.client().info("errorstats")["errorstat_OVER_QUOTA"]
+        self.assertIn(counted, ["count=1", {"count": 1}])
 
 
 if __name__ == "__main__":

@@ -251,7 +251,7 @@ class KeyspaceTest(MigrationCase):
             self.assertIsNone(client.memory_usage("absent"))
         for option in "--memkeys", "--bigkeys":
             command = ["redis-cli", "-h", "127.0.0.1", "-p", str(self.port), option]
-            self.assertIn(b"""found '"large stream"'""", subprocess.check_output(command))
+            self.assertRegex(subprocess.check_output(command), b"found '?.large stream")
 
 
 if __name__ == "__main__":
