@@ -38,8 +38,8 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # What was compiled in one checkout is found from another.
   set(environment CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
   if(PROJECT_IS_TOP_LEVEL AND MIMALLOC AND NOT CMAKE_CROSSCOMPILING)
-    # The compiler is faster with this allocator, and without a separate preprocessor run.
-    list(APPEND environment LD_PRELOAD=${MIMALLOC} CCACHE_DEPEND=1)
+    # The compiler is faster with this allocator.
+    list(APPEND environment LD_PRELOAD=${MIMALLOC})
   endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${environment} ${CCACHE})
 endif()
