@@ -97,6 +97,10 @@ CAF_TEST(the crash of any child is reported from outside) {
   crash(cluster.at(1), "flusher");
   CAF_REQUIRE(w.reports(kind::child_crashed, "n2", "flusher"));
   CAF_CHECK(w.last().child.essential);
+  // The supervisor notifies the watchers before it gives up.
+  CAF_REQUIRE(test::eventually([&] {
+    return !cluster.gave_up(1).empty();
+  }));
   CAF_CHECK_EQUAL(w.last().reason, cluster.gave_up(1));
   CAF_CHECK_EQUAL(w.count(kind::down, "n2", ""), 0u);
   auto run = cluster.at(1).run();
