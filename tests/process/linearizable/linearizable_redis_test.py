@@ -23,6 +23,16 @@ from tests.harness.redis_case import redis, reply_or_error
 ROUNDS = 60
 
 
+def with_code(reply: object) -> str:
+    """redis-py 6 removes these codes from the text of an error."""
+    codes = {"ClusterDownError": "CLUSTERDOWN ", "ClusterCrossSlotError": "CROSSSLOT "}
+    return codes.get(type(reply).__name__, "") + str(reply)
+
+
+def reply_text(client: object, *command: object) -> str:
+    return with_code(reply_or_error(client, *command))
+
+
 class CommandsTest(LinearizableCase):
     # One node has no replica of the keyspace "default".
     size = 4
@@ -225,10 +235,10 @@ class CommandsTest(LinearizableCase):
     def test_with_several_partitions_keys_must_share_a_slot(self) -> None:
         client = self.client(database=SHARDED)
         for command in ("MSET", "a", 1, "b", 2), ("MGET", "a", "b"), ("DEL", "a", "b"):
-            with self.fails("CROSSSLOT"):
-                client.execute_command(*command)
-        with self.fails("CROSSSLOT"):
+            self.assertRegex(reply_text(client, *command), "^CROSSSLOT ")
+        with self.fails("same slot") as caught:
             client.pipeline().incr("a").incr("b").execute()
+        self.assertIn("CROSSSLOT", with_code(caught.exception))
         with self.fails("different partitions"):
             client.eval("redis.call('incr', KEYS[1]); redis.call('incr', 'b')", 1, "a")
         self.assertEqual(client.keys(), [])
@@ -295,14 +305,13 @@ class LeadersTest(LinearizableCase):
         for node in stopped:
             node.kill()
         # A write that reaches a leader before it steps down has an unknown outcome.
-        wait_until(
-            lambda: "CLUSTERDOWN" in str(reply_or_error(client, "GET", "a")), 20, "no leader"
-        )
+        wait_until(lambda: "CLUSTERDOWN" in reply_text(client, "GET", "a"), 20, "no leader")
         self.assertEqual(client.cluster("info")["cluster_slots_fail"], "16384")
         for command in ("GET", "a"), ("INCR", "a"), ("WATCH", "a"), ("DBSIZE",), ("FLUSHDB",):
-            self.assertRegex(str(reply_or_error(client, *command)), "^CLUSTERDOWN .*majority")
-        with self.fails("^CLUSTERDOWN .*majority"):
+            self.assertRegex(reply_text(client, *command), "^CLUSTERDOWN .*majority")
+        with self.fails("majority") as caught:
             client.pipeline().incr("a").incr("b").execute()
+        self.assertRegex(with_code(caught.exception), "^CLUSTERDOWN ")
         for node in stopped:
             node.start()
         wait_until_served(self.ports["n1"])

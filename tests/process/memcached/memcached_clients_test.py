@@ -17,7 +17,7 @@ from tests.harness.memcached import (
 )
 
 
-@unittest.skipUnless(shutil.which("memccapable"), "run scripts/setup-debian.sh apps")
+@unittest.skipUnless(shutil.which("memcached"), "run scripts/setup-debian.sh apps")
 class ClientsTest(MemcachedCase):
     def kill_a_node(self, keyspaces: Any) -> tuple[Any, list[Application]]:
         """All keys have the value "old" when n3 dies. The applications use n1 and n2."""
