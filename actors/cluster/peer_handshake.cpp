@@ -134,6 +134,9 @@ bool peer_handshake::detect_data_loss(const Message& in) const {
   // The next start of this node then takes a later boot generation.
   if (in.known_run() > node.run && node.hooks.on_run_met)
     node.hooks.on_run_met(node.me().id, in.known_run());
+  // Until that start, every handshake with this peer repeats the same report.
+  if (in.known_run() > node.run && cx_.signals().knows_more)
+    return false;
   std::string why;
   if (node.has_forgotten(in.known_run()))
     why = cx_.peer().name + " has seen boot generation "
@@ -176,10 +179,14 @@ peer_handshake::check(const wire::PeerWelcome& in,
     cx_.node->cluster.addresses.find(*other, {id, dialled.host, dialled.port});
   if (in.code() != 0) {
     // The peer refuses a boot generation older than one that it has seen.
-    out.has_lost_data = is_peer && in.known_run() > cx_.node->run
-                        && !cx_.signals().knows_more && detect_data_loss(in);
+    auto is_outdated = is_peer && in.known_run() > cx_.node->run;
+    out.has_lost_data
+      = is_outdated && !cx_.signals().knows_more && detect_data_loss(in);
     out.has_epoch = !in.epoch().empty();
     out.error = "the peer rejected the connection: " + in.text();
+    if (is_outdated)
+      out.error += "; check that no other process runs as this node, and "
+                   "restart this node if the error persists";
   } else if (in.node() != cx_.peer().name || !is_peer) {
     out.error = "a different member responded at that address";
   } else {

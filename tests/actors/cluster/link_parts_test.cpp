@@ -81,6 +81,23 @@ CAF_TEST(a boot generation that only the peer knows reveals data loss) {
   CAF_CHECK(node->disk.lost.load());
 }
 
+CAF_TEST(an outdated boot generation counts once and asks for a restart) {
+  auto cx = context_for(0);
+  peer_handshake handshake{cx};
+  auto in = hello();
+  in.set_known_run(node->run + 1);
+  CAF_CHECK(handshake.detect_data_loss(in));
+  CAF_CHECK(!handshake.detect_data_loss(in));
+  CAF_CHECK(node->disk.lost.load());
+  wire::PeerWelcome refusal;
+  refusal.set_code(static_cast<uint32_t>(errc::wrong_cluster));
+  refusal.set_member_high(in.member_high());
+  refusal.set_member_low(in.member_low());
+  refusal.set_known_run(in.known_run());
+  auto error = handshake.check(refusal, {}).error;
+  CAF_CHECK(error.find("restart this node") != std::string::npos);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace link_parts_test

@@ -14,11 +14,15 @@ bool await_recovery(sim_net& net, sim_cluster& cluster, faults& storm,
     return cluster.connected() && members.settled() && cluster.no_hints();
   };
   auto limit = net.now() + settling_time(cluster);
+  // The cluster first gets time to recover without help.
+  auto operator_arrives = net.now() + std::chrono::seconds(30);
   // Nodes that exit only now are started again.
   for (; !is_whole() && net.now() < limit; cluster.bury()) {
     storm.calm();
     net.run_for(std::chrono::milliseconds(100));
     members.look_after();
+    if (net.now() >= operator_arrives)
+      cluster.restart_outdated();
   }
   return is_whole();
 }

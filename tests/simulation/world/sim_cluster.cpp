@@ -125,6 +125,7 @@ void sim_cluster::start(host n) {
   if (runs.empty() || runs.back() != node.previous_run)
     runs.push_back(node.previous_run);
   node.context->earlier_runs = runs;
+  node.reported_run = 0;
   node.context->run = node.previous_run = ++node.run;
   node.stopping = node.done = false;
   node.actors.clear();
@@ -270,9 +271,21 @@ void sim_cluster::watch_membership(host n) {
   if (!options_.losses)
     return;
   runtime::load_met_peers(*nodes_[n].engine, context);
-  context.hooks.on_run_met = [keep](const core::uuid& peer, uint64_t run) {
-    keep(runtime::met_run(peer, run));
-  };
+  context.hooks.on_run_met
+    = [this, n, keep](const core::uuid& peer, uint64_t run) {
+        keep(runtime::met_run(peer, run));
+        if (peer == nodes_[n].who.id)
+          nodes_[n].reported_run = std::max(nodes_[n].reported_run, run);
+      };
+}
+
+void sim_cluster::restart_outdated() {
+  for (host n = 0; n < size(); ++n)
+    if (is_up(n) && nodes_[n].reported_run > nodes_[n].run) {
+      crash(n);
+      nodes_[n].run = nodes_[n].reported_run;
+      start(n);
+    }
 }
 
 void sim_cluster::lose(host n, bool for_good) {

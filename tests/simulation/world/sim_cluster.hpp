@@ -146,6 +146,9 @@ public:
   void stop(host n);
   /// Crashes those whose supervisor has given up or that have stopped.
   void bury();
+  /// Restarts the nodes whose boot generation a peer refuses, as their log
+  /// advises.
+  void restart_outdated();
   /// Kills one of its actors, drawn at random, as an exception would.
   void crash_child(host n);
   /// Fails the next commits of a node, as an I/O error would.
@@ -286,6 +289,8 @@ private:
     uint64_t previous_run = 0;
     /// Of the disk, sorted.
     std::vector<uint64_t> runs;
+    /// A later boot generation than `run`, if a peer has reported one.
+    uint64_t reported_run = 0;
     bool stopping = false;
     bool done = false;
     bool lost = false;
