@@ -56,8 +56,8 @@ sanitized: ## Build the programs and the unit tests with ASan and UBSan in build
 	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-slow, test-soak, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-slow test-soak test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-soak test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
