@@ -246,7 +246,7 @@ if(NOT COVEY_FUZZ)
   add_custom_target(covey_generated DEPENDS ${generated})
   add_dependencies(covey_generated covey_commit)
   set_source_files_properties(${generated} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  file(GLOB sources CONFIGURE_DEPENDS messages/*.cpp messages/ini/*.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS messages/*.cpp messages/ini/*.cpp messages/status/*.cpp)
   covey_library(messages ${sources} ${generated}
                 LINKS covey_core protobuf::libprotobuf ${CAF_CORE} ${CAF_IO})
   target_include_directories(covey_messages SYSTEM PUBLIC

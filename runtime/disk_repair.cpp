@@ -1,6 +1,6 @@
 #include "covey/runtime/disk_repair.hpp"
 
-#include "covey/messages/last_copies.hpp"
+#include "covey/messages/status/last_copies.hpp"
 #include "covey/runtime/config/config_cluster.hpp"
 #include "covey/runtime/node.hpp"
 #include "covey/runtime/node_clocks.hpp"

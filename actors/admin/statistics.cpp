@@ -1,7 +1,7 @@
 #include "covey/actors/admin/statistics.hpp"
 
 #include "covey/actors/admin/clock_skew.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include <algorithm>
 #include <cmath>

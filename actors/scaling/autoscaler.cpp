@@ -4,7 +4,7 @@
 #include "covey/actors/scaling/utilisation.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
-#include "covey/messages/balance_status.hpp"
+#include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -2,7 +2,7 @@
 
 #include "covey/actors/node/clock_ms.hpp"
 #include "covey/actors/node/member_features.hpp"
-#include "covey/messages/balance_status.hpp"
+#include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
 #include <chrono>

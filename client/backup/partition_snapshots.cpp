@@ -1,7 +1,7 @@
 #include "covey/client/backup/partition_snapshots.hpp"
 
 #include "covey/client/backup/manifest.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include <future>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "covey/client/command/change_obstacles.hpp"
 
 #include "covey/client/command/ask_members.hpp"
-#include "covey/messages/change_obstacles.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>
 #include <chrono>

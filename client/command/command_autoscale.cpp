@@ -10,7 +10,7 @@
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
-#include "covey/messages/balance_status.hpp"
+#include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

@@ -7,7 +7,7 @@
 #include "covey/client/command/warnings.hpp"
 #include "covey/client/import/json_lines.hpp"
 #include "covey/core/cluster/changes/partition_planner.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include <algorithm>
 #include <map>

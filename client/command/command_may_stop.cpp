@@ -6,7 +6,7 @@
 #include "covey/client/command/stop_rules.hpp"
 #include "covey/client/connection/address.hpp"
 #include "covey/client/import/json_lines.hpp"
-#include "covey/messages/change_obstacles.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -9,7 +9,7 @@
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/client/import/json_lines.hpp"
-#include "covey/messages/member_words.hpp"
+#include "covey/messages/status/member_words.hpp"
 
 #include <algorithm>
 #include <cstdio>

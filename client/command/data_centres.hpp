@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/messages/data_centres.hpp"
+#include "covey/messages/status/data_centres.hpp"
 
 #include <nlohmann/json.hpp>
 #include <string>

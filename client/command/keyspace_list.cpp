@@ -6,7 +6,7 @@
 #include "covey/client/import/json_lines.hpp"
 #include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/messages/keyspace_fields.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -3,7 +3,7 @@
 #include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/table.hpp"
-#include "covey/messages/change_obstacles.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>
 #include <numeric>

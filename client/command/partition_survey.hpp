@@ -5,7 +5,7 @@
 
 #include "covey/client/command/options.hpp"
 #include "covey/messages/client.pb.h"
-#include "covey/messages/partition_geography.hpp"
+#include "covey/messages/status/partition_geography.hpp"
 
 #include <map>
 #include <nlohmann/json.hpp>

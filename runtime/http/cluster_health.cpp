@@ -2,9 +2,9 @@
 
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cluster/gossip/liveness.hpp"
-#include "covey/messages/change_obstacles.hpp"
-#include "covey/messages/data_centres.hpp"
-#include "covey/messages/partition_geography.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
+#include "covey/messages/status/data_centres.hpp"
+#include "covey/messages/status/partition_geography.hpp"
 
 #include <algorithm>
 #include <cctype>

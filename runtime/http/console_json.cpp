@@ -1,8 +1,8 @@
 #include "covey/runtime/http/console_json.hpp"
 
-#include "covey/messages/change_obstacles.hpp"
-#include "covey/messages/data_centres.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
+#include "covey/messages/status/data_centres.hpp"
+#include "covey/messages/status/partition_health.hpp"
 #include "covey/runtime/http/cluster_health.hpp"
 #include "covey/runtime/http/report_lists.hpp"
 #include "covey/runtime/http/status_json.hpp"

@@ -1,8 +1,8 @@
 #include "covey/runtime/http/metrics.hpp"
 
 #include "covey/actors/admin/statistics.hpp"
-#include "covey/messages/data_centres.hpp"
-#include "covey/messages/partition_geography.hpp"
+#include "covey/messages/status/data_centres.hpp"
+#include "covey/messages/status/partition_geography.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/keyspace_fields.hpp"
-#include "covey/messages/member_words.hpp"
+#include "covey/messages/status/member_words.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

@@ -1,7 +1,7 @@
 #define CAF_SUITE client.replica_checks
 
 #include "covey/client/command/partition_survey.hpp"
-#include "covey/messages/last_copies.hpp"
+#include "covey/messages/status/last_copies.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -77,7 +77,7 @@ for column in node access admin gateway coordinator storage linearizable cache c
   locks='|mutex'
   [ $column != node ] || locks=
   case $column in storage | linearizable) engine='|storage/' ;; esac
-  allow actors/$column "(actors/(node|$column)/|messages/[^/]*\"|core/$engine)" \
+  allow actors/$column "(actors/(node|$column)/|messages/(status/)?[^/]*\"|core/$engine)" \
     "caf/io/|openssl|wiredtiger|fstream|iostream|thread$locks"
 done
 

@@ -1,4 +1,4 @@
-#include "covey/messages/data_centres.hpp"
+#include "covey/messages/status/data_centres.hpp"
 
 #include <algorithm>
 #include <map>

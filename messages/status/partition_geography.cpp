@@ -1,4 +1,4 @@
-#include "covey/messages/partition_geography.hpp"
+#include "covey/messages/status/partition_geography.hpp"
 
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 

@@ -1,4 +1,4 @@
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include "covey/core/cluster/ring/slot.hpp"
 

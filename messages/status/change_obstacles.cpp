@@ -1,4 +1,4 @@
-#include "covey/messages/change_obstacles.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
 
 #include "covey/core/cluster/ring/epoch.hpp"
 

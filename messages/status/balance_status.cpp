@@ -1,4 +1,4 @@
-#include "covey/messages/balance_status.hpp"
+#include "covey/messages/status/balance_status.hpp"
 
 #include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/core/cluster/scaling/leader_load.hpp"

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 namespace covey {
 

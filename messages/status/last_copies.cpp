@@ -1,8 +1,8 @@
-#include "covey/messages/last_copies.hpp"
+#include "covey/messages/status/last_copies.hpp"
 
 #include "covey/core/cluster/ring/epoch.hpp"
-#include "covey/messages/change_obstacles.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
 #include <algorithm>
 #include <map>
