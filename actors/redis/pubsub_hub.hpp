@@ -3,9 +3,9 @@
 
 #pragma once
 
-#include "covey/actors/redis/change_feed.hpp"
 #include "covey/actors/redis/client_tracking.hpp"
 #include "covey/actors/redis/cluster_surveys.hpp"
+#include "covey/actors/redis/key_notifications.hpp"
 #include "covey/actors/redis/local_subscribers.hpp"
 #include "covey/actors/redis/port_workers.hpp"
 #include "covey/core/flow/gated_queue.hpp"
@@ -37,7 +37,7 @@ public:
   cluster_surveys& surveys() {
     return surveys_;
   }
-  change_feed& changes() {
+  key_notifications& changes() {
     return changes_;
   }
   client_tracking& tracking() {
@@ -86,7 +86,7 @@ private:
   local_subscribers subscribers_;
   core::message_bus bus_;
   cluster_surveys surveys_;
-  change_feed changes_;
+  key_notifications changes_;
   client_tracking tracking_;
   /// Waits for room on the bus. Sessions limit their messages in flight.
   core::gated_queue broadcasts_;

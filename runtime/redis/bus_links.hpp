@@ -23,7 +23,7 @@ public:
 
 private:
   core::message_bus& bus_;
-  redis::change_feed& changes_;
+  redis::key_notifications& changes_;
   node_context_ptr node_;
   std::map<core::member_index, gossip_link_actor> links_;
 };

@@ -1,4 +1,4 @@
-#include "covey/actors/redis/change_feed.hpp"
+#include "covey/actors/redis/key_notifications.hpp"
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
@@ -17,31 +17,31 @@ constexpr size_t max_changes_in_transit = 4'096;
 
 } // namespace
 
-void change_feed::attach(std::shared_ptr<change_queue> leaders,
-                         core::notification_flags configured) {
+void key_notifications::attach(std::shared_ptr<change_queue> leaders,
+                               core::notification_flags configured) {
   leaders_ = std::move(leaders);
   exchange.configure(configured);
   settle();
 }
 
-void change_feed::set_flags(core::notification_flags x,
-                            std::function<void()> done) {
+void key_notifications::set_flags(core::notification_flags x,
+                                  std::function<void()> done) {
   exchange.share_flags(x, host_.date_ms());
   wait_until_settled(std::move(done));
 }
 
-void change_feed::start_tracking(std::function<void()> done) {
+void key_notifications::start_tracking(std::function<void()> done) {
   tracking_until_ms_ = now_ms() + tracking_linger_ms;
   exchange.set_tracking(true);
   wait_until_settled(std::move(done));
 }
 
-void change_feed::wait_until_settled(std::function<void()> done) {
+void key_notifications::wait_until_settled(std::function<void()> done) {
   waiting_.emplace_back(now_ms() + max_settling_ms, std::move(done));
   settle();
 }
 
-void change_feed::settle() {
+void key_notifications::settle() {
   leaders_->is_wanted = exchange.must_record();
   while (
     !waiting_.empty()
@@ -52,7 +52,7 @@ void change_feed::settle() {
   }
 }
 
-void change_feed::handle(peer_id from, const core::bus_record& x) {
+void key_notifications::handle(peer_id from, const core::bus_record& x) {
   if (x.kind == core::bus_kind::change_interest) {
     exchange.receive_interest(from, x);
   } else {
@@ -63,13 +63,13 @@ void change_feed::handle(peer_id from, const core::bus_record& x) {
   settle();
 }
 
-void change_feed::peer_lost(peer_id id) {
+void key_notifications::peer_lost(peer_id id) {
   exchange.disconnect(id);
   invalidate_all();
 }
 
 /// Such a member has no Redis port, runs an earlier release, or is stalled.
-bool change_feed::has_silent_member() const {
+bool key_notifications::has_silent_member() const {
   for (core::member_index m = 0; m < host_.view().members(); ++m)
     if (m != host_.self() && host_.is_up(m)
         && !exchange.is_reporting(m, now_ms()))
@@ -77,7 +77,7 @@ bool change_feed::has_silent_member() const {
   return false;
 }
 
-void change_feed::tick() {
+void key_notifications::tick() {
   auto now = now_ms();
   auto has_clients = host_.shared().tracking_clients > 0;
   if (has_clients)
@@ -91,11 +91,11 @@ void change_feed::tick() {
   }
 }
 
-bool change_feed::is_congested() const {
+bool key_notifications::is_congested() const {
   return in_transit_ >= max_changes_in_transit;
 }
 
-bool change_feed::resume() {
+bool key_notifications::resume() {
   auto may_read = [this] {
     return !leaders_->empty() && !is_congested() && !bus_.is_congested();
   };
@@ -119,7 +119,7 @@ bool change_feed::resume() {
   return true;
 }
 
-void change_feed::deliver(uint32_t keyspace, std::string_view encoded) {
+void key_notifications::deliver(uint32_t keyspace, std::string_view encoded) {
   if (encoded.empty() || !exchange.wants_changes())
     return;
   auto changes = core::decode_changes(encoded);
@@ -134,8 +134,8 @@ void change_feed::deliver(uint32_t keyspace, std::string_view encoded) {
     invalidate(keyspace, std::move(changes));
 }
 
-void change_feed::notify(uint32_t keyspace,
-                         const std::vector<core::key_change>& changes) {
+void key_notifications::notify(uint32_t keyspace,
+                               const std::vector<core::key_change>& changes) {
   std::vector<core::published_message> messages;
   for (size_t i = 0; i < host_.databases().size(); ++i)
     if (host_.keyspace_id_of(i) == keyspace)
@@ -148,8 +148,8 @@ void change_feed::notify(uint32_t keyspace,
     });
 }
 
-void change_feed::invalidate(uint32_t keyspace,
-                             std::vector<core::key_change> changes) {
+void key_notifications::invalidate(uint32_t keyspace,
+                                   std::vector<core::key_change> changes) {
   if (host_.shared().tracking_clients == 0)
     return;
   auto shared
@@ -165,7 +165,7 @@ void change_feed::invalidate(uint32_t keyspace,
     });
 }
 
-void change_feed::invalidate_all() {
+void key_notifications::invalidate_all() {
   invalidate(0, {core::key_change{}});
 }
 

@@ -1,4 +1,4 @@
-#define CAF_SUITE core.change_feed
+#define CAF_SUITE core.key_notifications
 
 #include "covey/core/linearizable/rows/waiter_order.hpp"
 #include "covey/core/redis/pubsub/change_exchange.hpp"
@@ -6,7 +6,7 @@
 
 #include <caf/test/unit_test.hpp>
 
-namespace change_feed_test {
+namespace key_notifications_test {
 
 using namespace covey::core;
 
@@ -163,4 +163,4 @@ CAF_TEST(a silent member loses all its places at once) {
   CAF_CHECK_EQUAL(order.length(10), 0U);
 }
 
-} // namespace change_feed_test
+} // namespace key_notifications_test

@@ -9,11 +9,11 @@
 namespace covey::redis {
 
 /// Only the worker that has the bus uses it.
-class change_feed {
+class key_notifications {
 public:
   using peer_id = core::message_bus::peer_id;
 
-  change_feed(redis_host& host, core::message_bus& bus)
+  key_notifications(redis_host& host, core::message_bus& bus)
     : exchange(bus), host_(host), bus_(bus) {}
 
   /// `leaders` has the changes of this node's leaders.
