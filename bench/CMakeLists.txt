@@ -34,14 +34,6 @@ target_link_options(covey_counts_shim PRIVATE -fno-sanitize=all)
 target_link_libraries(covey_counts_shim PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(covey_counts_shim PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# Micro-benchmarks of core and storage (docs/internals/adr/0003-dependencies.md).
-find_package(benchmark QUIET)
-if(benchmark_FOUND)
-  file(GLOB sources CONFIGURE_DEPENDS micro/*.cpp)
-  add_executable(covey_micro ${sources})
-  target_link_libraries(covey_micro PRIVATE covey_load covey_storage benchmark::benchmark covey_options)
-endif()
-
 # Links, gossip and epochs of a large cluster in virtual time (docs/reference/sizing.md).
 file(GLOB sources CONFIGURE_DEPENDS members/*.cpp)
 add_executable(covey_members_sim ${sources})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures a fresh cluster on this machine with covey-bench.
 
-usage: bench/cluster.py [--nodes 3] [--knob NAME=VALUE]... [--json | --instructions | --profile]
+usage: bench/cluster.py [--nodes 3] [--knob NAME=VALUE]... [--json | --profile]
                         [-- 'COVEY-BENCH OPTIONS'...]
 
 Starts nodes on loopback with their default settings (fsync, replication 3) in
@@ -13,7 +13,6 @@ the keyspace "siblings" keeps them.
 
 import argparse
 import json
-import pathlib
 import shlex
 import subprocess
 import sys
@@ -57,9 +56,6 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--knob", action="append", default=[], metavar="NAME=VALUE")
     parser.add_argument("--json", action="store_true", help="print one JSON object per run")
     parser.add_argument(
-        "--instructions", action="store_true", help="runs bench/instructions.sh instead"
-    )
-    parser.add_argument(
         "--profile", action="store_true", help="profile node CPU time by library (linux-perf)"
     )
     parser.add_argument("lists", nargs="*", metavar="OPTIONS")
@@ -68,13 +64,6 @@ def arguments() -> argparse.Namespace:
 
 def pids_of(cluster: Any) -> str:
     return ",".join(str(node.process.pid) for node in cluster)
-
-
-def count_instructions(cluster: Any, options: str) -> None:
-    script = pathlib.Path(__file__).with_name("instructions.sh")
-    arguments = ["--node", cluster.addresses(), *shlex.split(options)]
-    print(options, flush=True)
-    subprocess.run([script, pids_of(cluster), *arguments], check=False)
 
 
 def profile(cluster: Any, options: str) -> None:
@@ -132,13 +121,10 @@ def main() -> None:
     knobs = dict(knob.split("=", 1) for knob in asked.knob)
     cluster = start_cluster(asked.nodes, KEYSPACES, knobs)
     try:
-        if not (asked.json or asked.instructions or asked.profile):
+        if not (asked.json or asked.profile):
             print("latencies in ms, CPU in seconds per 1,000 operations, others in cores")
             print(" ".join(f"{name:>{width}}" for name, width, _ in COLUMNS) + "  options")
         for options in asked.lists or STANDARD:
-            if asked.instructions:
-                count_instructions(cluster, options)
-                continue
             if asked.profile:
                 profile(cluster, options)
                 continue

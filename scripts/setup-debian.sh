@@ -15,7 +15,7 @@ packages=(
   libcurl4-openssl-dev libpugixml-dev ca-certificates
 )
 if [[ ${1:-} == @(all|ci) ]]; then
-  packages+=(libbenchmark-dev clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
+  packages+=(clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
              redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount
              python3-boto3 awscli libmemcached-tools chromium valgrind curl)
 fi
