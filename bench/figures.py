@@ -34,7 +34,8 @@ from tests.harness.programs import ROOT
 DYNALITE = ROOT / "build/dynalite/node_modules/.bin/dynalite"
 KEYS = 100_000
 VALUE_BYTES = 100
-HEADLINE_SECONDS = 10
+# Long enough for a run to include background work, such as compaction.
+THROUGHPUT_SECONDS = 10
 WORKERS = f"Workers per node: {compare.workers_per_node()}."
 ONE_PUT, ONE_GET = Cell(1, 0), Cell(1, 100)
 CELLS = [PUTS, GETS, ONE_PUT, ONE_GET]
@@ -53,11 +54,15 @@ class Scale:
     rounds: int
     # Divides every number of keys, requests and seconds.
     divisor: int
-    # Of each run for a row of throughput and latency.
+    # The duration of each run in the throughput table and in the comparison with Redis and etcd.
     seconds: int = 1
 
     def of(self, full: int) -> int:
         return max(1, full // self.divisor)
+
+    def one_long_run(self) -> "Scale":
+        """Returns the scale for a row of the throughput table."""
+        return dataclasses.replace(self, rounds=1, seconds=self.of(THROUGHPUT_SECONDS))
 
     def medians(self, each: str) -> str:
         return f"Medians of {self.rounds} rounds of {each}."
@@ -107,7 +112,7 @@ def throughput_row(scale: Scale, protocol: str, policy: str, runs: list[Rounds])
     table = Table(
         ["Protocol", "Policy", "Writes/s", "Reads/s", "Write p99, ms", "Read p99, ms"]
         + ["Single write, ms", "Single read, ms"],
-        caption=f"{scale.medians(f'{scale.seconds} s')} {WORKERS}",
+        caption=f"Runs of {scale.seconds} s. {WORKERS}",
     )
     busy, single = runs[:2], runs[2:]
     table.add(
@@ -140,6 +145,7 @@ def load_in_turn(
 
 
 def one_policy(protocol: str, policy: str, scale: Scale) -> Tables:
+    scale = scale.one_long_run()
     store = Variant(policy=policy)
     over = "redis" if protocol == "Redis" else "library"
     runs = load_in_turn(scale, over, [store], {x: [store.name] for x in CELLS})[store.name]
@@ -154,12 +160,6 @@ def redis_and_etcd(scale: Scale) -> Tables:
         for cell in WORKLOADS.values()
     }
     linearizable, lww, redis, etcd = load_in_turn(scale, "redis", stores, plan).values()
-
-    throughput, second = (
-        throughput_row(scale, "Redis", policy, [runs[x] for x in CELLS])
-        for policy, runs in zip(policies, (linearizable, lww))
-    )
-    throughput.add(*second.rows[0], samples=second.samples[0])
 
     ratios = Table(
         ["Workload", "Redis, requests/s", "`lww` / Redis", "`linearizable` / Redis"]
@@ -179,7 +179,7 @@ def redis_and_etcd(scale: Scale) -> Tables:
     for name, cell in ("SET", PUTS), ("GET", GETS):
         runs = [x[cell] for x in (lww, linearizable, redis, etcd)]
         cost.add(name, *(f"{median(x, 'servers_us'):,.0f}" for x in runs), samples=runs)
-    return {"throughput": throughput, "peers": ratios, "cost": cost}
+    return {"peers": ratios, "cost": cost}
 
 
 def dynamodb_options(scale: Scale, seconds: int) -> Namespace:
@@ -196,28 +196,13 @@ def dynamodb_throughput(targets: list[dynamodb.Target], asked: Namespace) -> lis
 
 
 def dynamodb_cluster(scale: Scale) -> Tables:
-    asked = dynamodb_options(scale, scale.seconds)
+    scale = scale.one_long_run()
+    asked = dynamodb_options(scale, THROUGHPUT_SECONDS)
     with dynamodb.covey_cluster(3, asked.keys) as (_, port):
         runs = dynamodb_throughput([port], asked)
         runs += [dynamodb.compare_latency([port], asked, x) for x in (dynamodb.PUTS, dynamodb.GETS)]
     dynamodb.exit_if_failed()
     return {"throughput": throughput_row(scale, "DynamoDB", "linearizable", [x[0] for x in runs])}
-
-
-def headlines(scale: Scale) -> Tables:
-    """The README's rows. Their runs are long enough to include background work."""
-    scale = dataclasses.replace(scale, rounds=1, seconds=scale.of(HEADLINE_SECONDS))
-    measured = [
-        one_policy("Redis", "linearizable", scale)["throughput"],
-        dynamodb_cluster(scale)["throughput"],
-        one_policy("Native", "lww", scale)["throughput"],
-    ]
-    kept = [i for i, name in enumerate(measured[0].columns) if "p99" not in name]
-    table = Table([measured[0].columns[i] for i in kept])
-    table.caption = f"Runs of {scale.seconds} s. {WORKERS}"
-    for x in measured:
-        table.add(*(x.rows[0][i] for i in kept), samples=x.samples[0])
-    return {"headlines": table}
 
 
 def dynalite(scale: Scale) -> Tables:
@@ -295,16 +280,20 @@ def second_worker(scale: Scale) -> Tables:
     return {"workers": captioned(workers.speedup(asked), scale.medians(each))}
 
 
-# The rows of a joined table are in this order.
-MEASUREMENTS: dict[str, Measurement] = {
-    "headlines": headlines,
-    "redis-and-etcd": redis_and_etcd,
+# The rows of the throughput table, in order. They need no other store.
+THROUGHPUT: dict[str, Measurement] = {
+    "redis-linearizable": functools.partial(one_policy, "Redis", "linearizable"),
+    "redis-lww": functools.partial(one_policy, "Redis", "lww"),
     "redis-mergeable": functools.partial(one_policy, "Redis", "mergeable"),
     "redis-siblings": functools.partial(one_policy, "Redis", "siblings"),
     "redis-cache": functools.partial(one_policy, "Redis", "cache"),
     "dynamodb": dynamodb_cluster,
     "native-linearizable": functools.partial(one_policy, "Native", "linearizable"),
     "native-lww": functools.partial(one_policy, "Native", "lww"),
+}
+MEASUREMENTS: dict[str, Measurement] = {
+    **THROUGHPUT,
+    "redis-and-etcd": redis_and_etcd,
     "dynalite": dynalite,
     "memcached": memcached,
     "types-and-queues": types_and_queues,

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Measures the figures of docs/reference/performance.md and README.md, and writes them there.
+"""Measures the figures of docs/reference/performance.md, and writes them there.
 
+The figures in README.md are copied from that page's throughput table.
 `make performance` builds and installs what this needs, and runs it. Use an idle machine.
 The results are kept in build/performance/COMMIT, so an interrupted run resumes.
 To repeat a measurement, delete its file there.
@@ -19,16 +20,18 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 
 import checkout  # noqa: F401
-from figures import FULL, MEASUREMENTS, SMOKE, Measurement, Tables, missing_programs
-from tables import Table, block_names, replace_blocks
+from figures import FULL, MEASUREMENTS, SMOKE, THROUGHPUT, Measurement, Tables, missing_programs
+from tables import Table, parse_table, read_blocks, replace_blocks
 from tests.harness.cluster import BIN
 from tests.harness.programs import ROOT
 
 PAGES = "docs/reference/performance.md", "README.md"
 PROGRAMS = "coveyd", "covey", "covey-bench"
+# The protocol and policy of the throughput table's rows that the README shows.
+HEADLINES = ["Redis", "`linearizable`"], ["DynamoDB", "`linearizable`"], ["Native", "`lww`"]
 
 
 def output(*command: object) -> str:
@@ -86,20 +89,34 @@ def join(results: Iterable[Tables]) -> Tables:
     return joined
 
 
+def headlines(throughput_block: str) -> str:
+    """Returns the README's excerpt of the throughput block, with the same caption and origin."""
+    caption, markdown, origin = throughput_block.split("\n\n")
+    table = parse_table(markdown)
+    kept = [i for i, name in enumerate(table.columns) if "p99" not in name]
+    rows = [[row[i] for i in kept] for row in table.rows if row[:2] in HEADLINES]
+    return f"{Table([table.columns[i] for i in kept], rows, caption=caption)}\n\n{origin}"
+
+
 def filled_pages(root: pathlib.Path, tables: Tables, origin: str,
-                 names: Sequence[str] = PAGES) -> dict[pathlib.Path, str]:
-    """Raises ValueError unless every block has a table, and every table a block."""
-    blocks = {name: str(x) for name, x in tables.items()}
-    blocks["origin"] = origin
-    blocks["headlines"] = f"{tables['headlines']}\n\n{origin}"
-    pages = {root / x: (root / x).read_text() for x in names}
-    if unused := set(tables).difference(*map(block_names, pages.values())):
+                 only_throughput: bool = False) -> dict[pathlib.Path, str]:
+    """Raises ValueError unless every block has a table, and every table a block.
+
+    With `only_throughput`, the other tables stay, and so does the block that names their commit.
+    """
+    pages = {root / x: (root / x).read_text() for x in PAGES}
+    present = read_blocks(pages[root / PAGES[0]])
+    if unused := set(tables).difference(present):
         raise ValueError(f"add markers for these blocks to {PAGES[0]}: {', '.join(sorted(unused))}")
+    measured = {name: str(x) for name, x in tables.items()} | {"origin": origin}
+    blocks = present if only_throughput else measured
+    blocks["throughput"] = f"{tables['throughput']}\n\n{origin}"
+    blocks["headlines"] = headlines(blocks["throughput"])
     return {file: replace_blocks(text, blocks) for file, text in pages.items()}
 
 
 def publish(root: pathlib.Path, programs: pathlib.Path,
-            measurements: dict[str, Measurement], pages: Sequence[str] = PAGES) -> None:
+            measurements: dict[str, Measurement], only_throughput: bool = False) -> None:
     commit = clean_commit(root)
     check_programs(programs, commit)
     folder = root / "build/performance" / commit
@@ -112,9 +129,9 @@ def publish(root: pathlib.Path, programs: pathlib.Path,
         print(f"{minutes:2}:{seconds:02} [{number}/{len(measurements)}] {name}", flush=True)
         results.append(measure_or_resume(folder / f"{name}.json", machine, programs, measure))
     origin = f"Measured at commit {commit} on {machine}."
-    for file, text in filled_pages(root, join(results), origin, pages).items():
+    for file, text in filled_pages(root, join(results), origin, only_throughput).items():
         file.write_text(text)
-    print(f"Wrote {' and '.join(pages)} after {(time.monotonic() - start) / 60:.1f} minutes.")
+    print(f"Wrote {' and '.join(PAGES)} after {(time.monotonic() - start) / 60:.1f} minutes.")
 
 
 def smoke(names: list[str]) -> None:
@@ -138,13 +155,13 @@ def main() -> None:
         help="only check that these measurements, or all, work with any build: %(choices)s",
     )
     parser.add_argument(
-        "--headlines", action="store_true",
-        help="measure and write only the README's figures, which need no other store",
+        "--throughput", "--headlines", action="store_true",
+        help="measure only the throughput table, which the README quotes; needs no other store",
     )
     asked = parser.parse_args()
-    if not asked.headlines and (missing := missing_programs()):
+    if not asked.throughput and (missing := missing_programs()):
         sys.exit(f"performance: {', '.join(missing)} not found; run make performance")
-    measurements = {"headlines": MEASUREMENTS["headlines"]} if asked.headlines else MEASUREMENTS
+    measurements = THROUGHPUT if asked.throughput else MEASUREMENTS
     for number in signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, signal.default_int_handler)
     # /tmp may be in memory, where a sync costs nothing.
@@ -155,7 +172,7 @@ def main() -> None:
             if asked.smoke is not None:
                 smoke(asked.smoke or list(measurements))
             else:
-                publish(ROOT, BIN, measurements, ["README.md"] if asked.headlines else PAGES)
+                publish(ROOT, BIN, measurements, asked.throughput)
         except KeyboardInterrupt:
             sys.exit("performance: interrupted; run it again to continue")
         except (AssertionError, OSError, RuntimeError, ValueError,

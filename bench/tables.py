@@ -46,8 +46,16 @@ def ratio_of_medians(ours: list[float], theirs: list[float]) -> str:
     return f"{ratio:.2f} ({min(rounds):.2f}-{max(rounds):.2f})"
 
 
-def block_names(page: str) -> list[str]:
-    return BEGIN.findall(page)
+def parse_table(markdown: str) -> Table:
+    """Parses a table in the form that `Table` prints, without a caption. It has no samples."""
+    columns, _, *rows = (x.strip("| ").split(" | ") for x in markdown.splitlines())
+    return Table(columns, rows)
+
+
+def read_blocks(page: str) -> dict[str, str]:
+    """Returns the text between the markers of each block, by the block's name."""
+    _, *rest = BEGIN.split(page)
+    return {name: text.partition(END)[0].strip() for name, text in zip(rest[::2], rest[1::2])}
 
 
 def replace_blocks(page: str, blocks: dict[str, str]) -> str:

@@ -12,10 +12,9 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 
 import performance  # noqa: E402
-from tables import Table, block_names, ratio_of_medians, replace_blocks  # noqa: E402
+from tables import Table, ratio_of_medians, read_blocks, replace_blocks  # noqa: E402
 
 COLUMNS = ["Protocol", "Policy", "Writes/s", "Write p99, ms"]
-HEADLINES = {"headlines": lambda _: {"headlines": Table(["Writes/s"], [["900"]], [None])}}
 
 
 def block(name, text="old"):
@@ -58,7 +57,6 @@ class PublishTest(unittest.TestCase):
 
     def publish(self, second=None):
         measurements = {
-            **HEADLINES,
             "first": lambda _: self.row("linearizable"),
             "second": second or (lambda _: self.row("lww")),
         }
@@ -87,21 +85,31 @@ class PublishTest(unittest.TestCase):
             "Medians.\n\n| Protocol | Policy | Writes/s | Write p99, ms |\n"
             "| --- | --- | --- | --- |\n"
             "| Redis | `linearizable` | 1,000 | 2.50 |\n| Redis | `lww` | 1,000 | 2.50 |"
+            f"\n\n{origin}"
         )
         self.assertEqual(
             self.page.read_text(),
             f"before\n{block('origin', origin)}between\n{block('throughput', table)}after\n",
         )
-        headline = f"| Writes/s |\n| --- |\n| 900 |\n\n{origin}"
+        headline = (
+            "Medians.\n\n| Protocol | Policy | Writes/s |\n| --- | --- | --- |\n"
+            f"| Redis | `linearizable` | 1,000 |\n\n{origin}"
+        )
         self.assertEqual(self.readme.read_text(), block("headlines", headline))
         kept = json.loads(self.result("first").read_text())
         self.assertEqual(kept["tables"]["throughput"]["samples"], [[999, 1000, 1001]])
 
-    def test_the_headlines_can_be_published_alone(self):
-        before = self.page.read_text()
-        performance.publish(self.root, self.root, HEADLINES, ["README.md"])
-        self.assertIn("| 900 |", self.readme.read_text())
-        self.assertEqual(self.page.read_text(), before)
+    def test_other_tables_keep_their_commit_if_only_the_throughput_is_measured(self):
+        others = block("origin", "Measured earlier.") + block("peers", "Caption.\n\n| A |")
+        self.page.write_text(others + block("throughput"))
+        self.commit()
+        measurements = {"first": lambda _: self.row("linearizable")}
+        performance.publish(self.root, self.root, measurements, only_throughput=True)
+        self.assertIn(others, self.page.read_text())
+        for file, name in (self.page, "throughput"), (self.readme, "headlines"):
+            written = read_blocks(file.read_text())[name]
+            self.assertIn("| Redis | `linearizable` | 1,000 |", written)
+            self.assertIn(f"Measured at commit {self.hash}", written)
 
     def test_an_interrupted_run_changes_no_page_and_resumes(self):
         self.interrupt()
@@ -164,10 +172,13 @@ class PagesTest(unittest.TestCase):
 
     def test_every_table_of_the_performance_page_is_in_a_block(self):
         page = (performance.ROOT / performance.PAGES[0]).read_text()
-        self.assertNotIn("\n|", replace_blocks(page, dict.fromkeys(block_names(page), "")))
+        self.assertNotIn("\n|", replace_blocks(page, dict.fromkeys(read_blocks(page), "")))
 
-    def test_the_readme_has_a_block_for_the_headlines(self):
-        self.assertEqual(block_names((performance.ROOT / "README.md").read_text()), ["headlines"])
+    def test_the_rows_of_the_readme_equal_those_of_the_performance_page(self):
+        page, readme = (read_blocks((performance.ROOT / x).read_text()) for x in performance.PAGES)
+        self.assertEqual(readme, {"headlines": performance.headlines(page["throughput"])})
+        for protocol, policy in performance.HEADLINES:
+            self.assertIn(f"| {protocol} | {policy} |", readme["headlines"])
 
 
 if __name__ == "__main__":
