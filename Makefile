@@ -11,7 +11,8 @@ sources = $(shell find $(folders) -name '*.[ch]pp')
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "make %-23s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^### / {printf "%s%s:\n", (headings++ ? "\n" : ""), substr($$0, 5)} \
+	  /^[a-z0-9-]+:.*## / {printf "  make %-23s %s\n", $$1, $$2}' Makefile
 
 .PHONY: run
 run: build ## Run three local nodes with all protocols and the console until Ctrl-C [DETACH=1 for background]
@@ -26,20 +27,45 @@ run-stop: ## Stop the nodes started by make run DETACH=1
 demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh
 
-# $(call run_tests,PRESET,LABEL). tests/schedule.cmake explains the labels and the 7 job slots.
-run_tests = ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel 7 --output-on-failure \
-  --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2).xml"
+# $(call run_tests,PRESET,LABEL,JOB_SLOTS[,REPORT_SUFFIX]). tests/schedule.cmake explains labels and job slots.
+run_tests = ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
+  --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
+
+# The unit tests compile while the process tests run. Both kinds of tests always run.
+.PHONY: test
+test: build ## Run the quick tests: unit tests, every port and policy, a failover and a restore
+	@$(MAKE) --no-print-directory -j2 test-quick-processes quick-units-in-background; code=$$?; \
+	  $(MAKE) --no-print-directory test-quick-units && exit $$code
+
+.PHONY: test-quick-processes
+test-quick-processes:
+	@COVEY_REQUIRE_ALL_TESTS=1 $(call run_tests,release,quick,4) --label-exclude '^unit$$'
+
+# If this build fails, test-quick-units repeats it and shows the errors.
+.PHONY: quick-units-in-background
+quick-units-in-background:
+	@echo "Compiling the unit tests at low priority; build/unit-tests.log shows the progress."
+	@-nice -n 19 $(MAKE) quick-units >build/unit-tests.log 2>&1
+
+.PHONY: quick-units
+quick-units:
+	@cmake --build --preset release -j $(JOBS) --target covey_quick_unit_tests
+
+.PHONY: test-quick-units
+test-quick-units: quick-units
+	@$(call run_tests,release,quick,4,-unit) --label-regex '^unit$$' --progress
 
 # The sanitized build uses the CPU time that the process tests leave. Both kinds of tests always run.
-.PHONY: test
-test: setup-all configure ## Run the process tests, and the unit and port tests under ASan and UBSan
+# SKIP_QUICK=1 leaves out the process tests that `make test` has already run.
+.PHONY: test-all
+test-all: setup-all configure ## Run the process tests, and all unit and port tests under ASan and UBSan
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
 	@$(MAKE) --no-print-directory -j2 test-processes sanitized-in-background; code=$$?; \
 	  $(MAKE) --no-print-directory test-sanitized && exit $$code
 
 .PHONY: test-processes
 test-processes:
-	@$(call run_tests,release,gate)
+	@$(call run_tests,release,gate,7) $(if $(SKIP_QUICK),--label-exclude '^quick$$')
 
 .PHONY: sanitized-in-background
 sanitized-in-background:
@@ -48,7 +74,7 @@ sanitized-in-background:
 
 .PHONY: test-sanitized
 test-sanitized: sanitized
-	@$(call run_tests,asan,gate)
+	@$(call run_tests,asan,gate,7)
 
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
@@ -56,13 +82,18 @@ sanitized: ## Build the programs and the unit tests with ASan and UBSan in build
 	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-soak test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-guarantees test-soak test-slow test-kubernetes test-threads test-fuzzers
+
+.PHONY: test-guarantees
+test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
+	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@$(call run_tests,release,guarantees,4)
 
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
 	@cmake --build --preset release -j $(JOBS) --target covey_slow_programs
-	@$(call run_tests,release,slow)
+	@$(call run_tests,release,slow,7)
 
 .PHONY: test-soak
 test-soak: ## Run make soak with each fault once
@@ -101,13 +132,13 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B -m tests.process.runtime.thread_sanitizer
 
 .PHONY: update-seeds
-update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test
+update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow
 	@cmake --build --preset release -j $(JOBS) --target covey_simulate
 	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --update
 
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
-	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test test-slow JOBS=$(JOBS)'
+	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-slow JOBS=$(JOBS)'
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release

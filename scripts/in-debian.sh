@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a shell command on the last commit in a Debian chroot. Needs root.
 #
-# usage: scripts/in-debian.sh SUITE COMMAND      e.g. trixie 'make test'
+# usage: scripts/in-debian.sh SUITE COMMAND      e.g. trixie 'make test-all'
 #
 # The chroot is $COVEY_CHROOTS/SUITE (default /var/cache/covey-chroots). It keeps its
 # packages, its clone in /covey and the build directory, so a rerun is incremental.

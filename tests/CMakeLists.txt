@@ -1,6 +1,7 @@
 include(schedule.cmake)
-# The programs that `make test` needs from the sanitized and the release build, and those that
-# `make test-slow` needs.
+# The programs that `make test` needs, those that `make test-all` needs from the sanitized and the
+# release build, and those that `make test-slow` needs.
+add_custom_target(covey_quick_unit_tests)
 add_custom_target(covey_unit_tests)
 add_custom_target(covey_gate_programs)
 add_custom_target(covey_slow_programs)
@@ -87,10 +88,14 @@ function(covey_suites group folder)
     if(group MATCHES "^(client|network|runtime)$")
       set_tests_properties(${group}.${name} PROPERTIES ENVIRONMENT ${without_leak_check})
     endif()
-    # Sanitized builds try only some of the cases.
+    covey_test_tier(tier ${group}.${name})
+    if(tier STREQUAL "quick")
+      add_dependencies(covey_quick_unit_tests ${program})
+    endif()
+    # Sanitized builds try only some of the cases, so `make test-slow` repeats these suites in full.
     file(STRINGS ${source} samples REGEX "/random_cases\\.hpp")
     if(samples)
-      covey_slow_tests(${group}.${name})
+      set_property(TEST ${group}.${name} APPEND PROPERTY LABELS slow)
       add_dependencies(covey_slow_programs ${program})
     endif()
   endforeach()
@@ -154,7 +159,6 @@ function(covey_simulation_test name)
   add_test(NAME ${name} COMMAND ${low_priority} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS simulation TIMEOUT 1200)
   covey_background_tests(${name})
-  covey_slow_tests(${name})
 endfunction()
 
 # Seed 101 is the first that can replace every member. `make test-long` runs more.
@@ -169,11 +173,15 @@ covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
 set_tests_properties(simulation.mixed PROPERTIES COST 100)
 
-# The gate runs a few short seeds with sanitizers. Those of the mixed simulation would take minutes.
+# The gate runs a few short seeds of the sampled modes with sanitizers.
 if(COVEY_SANITIZE)
-  foreach(mode default rounds linearizable mergeable)
+  set(modes ${tier_rows})
+  list(FILTER modes INCLUDE REGEX "^sampled simulation[.]")
+  list(TRANSFORM modes REPLACE "^sampled simulation[.]" "")
+  foreach(mode IN LISTS modes)
     set(flag --${mode})
-    list(REMOVE_ITEM flag --default)
+    # simulation.seeds is the default mode, which has no flag.
+    list(REMOVE_ITEM flag --seeds)
     covey_simulation_test(sanitized.simulation_${mode}
       ${simulate} ${flag} --seeds 2 --jobs 1 --virtual-seconds 2)
     set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
@@ -248,15 +256,12 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SANITIZE)
   # Other tests would change the batches that two threads of a node form.
   set_tests_properties(${counts} PROPERTIES LABELS bench TIMEOUT 900 RUN_SERIAL ON
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
-  covey_slow_tests(${counts})
 endif()
 
 add_test(NAME bench.dynamodb
   COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/dynamodb_port.py --quick)
 set_tests_properties(bench.dynamodb PROPERTIES LABELS bench TIMEOUT 450
   ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
-
-covey_slow_tests(bench.dynamodb)
 
 add_test(NAME bench.performance COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/performance_test.py)
 set_tests_properties(bench.performance PROPERTIES LABELS bench)
@@ -268,7 +273,7 @@ set_tests_properties(tidy.docs PROPERTIES LABELS tidy)
 add_test(NAME tidy.reference COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/scripts/generate_reference.py
   ${PROJECT_BINARY_DIR} --check)
 set_tests_properties(tidy.reference PROPERTIES LABELS tidy)
-foreach(name class_sizes class_sizes_test clang_tidy_test)
+foreach(name class_sizes class_sizes_test clang_tidy_test guarantees_test)
   add_test(NAME tidy.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/${name}.py)
   set_tests_properties(tidy.${name} PROPERTIES LABELS tidy)
 endforeach()

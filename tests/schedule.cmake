@@ -1,8 +1,9 @@
-# Decides the tier of each test, and which tests run at the same time.
+# Labels each test by its tier in tiers.txt, and decides which tests run at the same time.
 #
-# The label `gate` selects the tests of `make test`: the process tests of the release build, and
-# the unit tests, simulations and port tests of the sanitized build. The label `slow` selects
-# those of `make test-slow`, which are all in the release build.
+# The label `gate` selects the tests of `make test-all`: the process tests of the release build, and
+# the unit tests, simulations and port tests of the sanitized build. The labels `quick`, `guarantees`
+# and `slow` select those of `make test`, `make test-guarantees` and `make test-slow`, which are all
+# in the release build.
 #
 # ctest runs with 7 job slots, sized for 2 cores, and each test occupies some of them:
 #
@@ -12,6 +13,30 @@
 #
 # ctest starts the test with the highest COST that fits. The tests at low priority have the
 # lowest, so they run in the seventh slot and use the CPU time that the others leave.
+# `make test` and `make test-guarantees` have 4 job slots, so they run two ordinary tests at once.
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tiers.txt)
+file(STRINGS tiers.txt tier_rows REGEX "^[^#]")
+foreach(row IN LISTS tier_rows)
+  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|slow) ([^ ]+)( test_[^ ]+)?$")
+    message(FATAL_ERROR "tests/tiers.txt has a row that is not TIER TEST [METHOD]: ${row}")
+  endif()
+  list(APPEND tiers ${CMAKE_MATCH_1})
+  string(REPLACE "." "[.]" pattern ${CMAKE_MATCH_2})
+  string(REPLACE "*" ".*" pattern ${pattern})
+  list(APPEND tier_patterns "^${pattern}$")
+endforeach()
+
+# covey_test_tier(<result> <test>)
+function(covey_test_tier result test)
+  set(${result} gate PARENT_SCOPE)
+  foreach(tier pattern IN ZIP_LISTS tiers tier_patterns)
+    if(test MATCHES "${pattern}")
+      set(${result} ${tier} PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+endfunction()
 
 # Command prefix for CPU-bound tests that do not depend on real time.
 set(low_priority nice -n 10)
@@ -30,10 +55,22 @@ function(covey_background_tests)
   set_tests_properties(${ARGN} PROPERTIES PROCESSORS 1 COST 0.1)
 endfunction()
 
-# covey_slow_tests(<test>...): `make test-slow` runs them, and `make test` does not.
-# Call it after setting their other labels.
-function(covey_slow_tests)
-  set_property(TEST ${ARGN} APPEND PROPERTY LABELS slow)
+# covey_label_tier(<test>): call it after setting the other labels of the test.
+function(covey_label_tier test)
+  covey_test_tier(tier ${test})
+  get_test_property(${test} LABELS labels)
+  if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
+    string(COMPARE NOTEQUAL "${COVEY_SANITIZE}" "" is_gate_build)
+  else()
+    string(COMPARE EQUAL "${COVEY_SANITIZE}" "" is_gate_build)
+  endif()
+  if(is_gate_build AND tier MATCHES "^(quick|gate)$")
+    set_property(TEST ${test} APPEND PROPERTY LABELS gate)
+  endif()
+  if(NOT COVEY_SANITIZE AND NOT tier STREQUAL "gate")
+    string(REPLACE sampled slow label ${tier})
+    set_property(TEST ${test} APPEND PROPERTY LABELS ${label})
+  endif()
 endfunction()
 
 # Gives the tests of the current directory their tier, and the default slots and cost.
@@ -49,16 +86,7 @@ function(covey_default_test_slots)
       set_tests_properties(${test} PROPERTIES COST 10)
     endif()
     set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77)
-    get_test_property(${test} LABELS labels)
-    set(needs_sanitizers OFF)
-    if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
-      set(needs_sanitizers ON)
-    endif()
-    if(COVEY_SANITIZE AND needs_sanitizers)
-      set_property(TEST ${test} APPEND PROPERTY LABELS gate)
-    elseif(NOT COVEY_SANITIZE AND NOT needs_sanitizers AND NOT "slow" IN_LIST labels)
-      set_property(TEST ${test} APPEND PROPERTY LABELS gate)
-    endif()
+    covey_label_tier(${test})
   endforeach()
 endfunction()
 

@@ -43,6 +43,4 @@ covey_chaos_run(power_cuts power_cuts_test.py)
 set_tests_properties(chaos.power_cuts PROPERTIES TIMEOUT 600 COST 120)
 
 covey_test_slots(4 chaos.short)
-covey_slow_tests(chaos.hindrances chaos.short chaos.datacentres chaos.finds_lost_writes
-  chaos.power_cuts)
 covey_default_test_slots()

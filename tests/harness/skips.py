@@ -1,7 +1,7 @@
 """The main function of Python tests. It keeps a skipped test from looking like a pass.
 
 A test that lacks a package, a tool or a permission makes its file exit with 77, which ctest reports
-as skipped. With COVEY_REQUIRE_ALL_TESTS=1, as in CI, the file fails instead.
+as skipped. With COVEY_REQUIRE_ALL_TESTS=1, as in CI and `make test`, the file fails instead.
 """
 
 import os

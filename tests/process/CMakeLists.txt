@@ -1,4 +1,4 @@
-# Tests with real processes, disks and sockets; each file is one ctest.
+# Tests with real processes, disks and sockets; each file is one ctest, unless ../tiers.txt divides it.
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 
 add_library(covey_held_reads MODULE held_reads.c)
@@ -19,8 +19,39 @@ function(covey_process_test label name python)
   endif()
 endfunction()
 
-# The gate runs these against the sanitized coveyd, and `make test-slow` against the release build.
-set(port_tests dynamodb_http memcached_compare redis_compare redis_scripts)
+# covey_process_file(<name> <interpreter> <file>): one test process.<name>.<part> for each part in
+# ../tiers.txt, and the test process.<name> for the rest of the file.
+function(covey_process_file name python file)
+  set(part_row "^[a-z]+ process[.](${name}[.][^ ]+) (.+)$")
+  set(rows ${tier_rows})
+  list(FILTER rows INCLUDE REGEX "${part_row}")
+  if(NOT rows)
+    covey_process_test(process ${name} ${python} ${file})
+    return()
+  endif()
+  # unittest can select methods but cannot exclude them, so the rest is selected by name too.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  file(READ ${file} text)
+  string(REGEX MATCHALL "def test[A-Za-z0-9_]*" rest "${text}")
+  list(TRANSFORM rest REPLACE "^def " "")
+  set(parts)
+  foreach(row IN LISTS rows)
+    string(REGEX REPLACE "${part_row}" "\\1" part ${row})
+    string(REGEX REPLACE "${part_row}" "\\2" method ${row})
+    if(NOT method IN_LIST rest)
+      message(FATAL_ERROR "tests/tiers.txt names ${method}, which ${file} does not define")
+    endif()
+    list(REMOVE_ITEM rest ${method})
+    list(APPEND parts ${part})
+    list(APPEND options_of_${part} -k*.${method})
+  endforeach()
+  list(REMOVE_DUPLICATES parts)
+  foreach(part IN LISTS parts)
+    covey_process_test(process ${part} ${python} ${file} ${options_of_${part}})
+  endforeach()
+  list(TRANSFORM rest PREPEND -k*.)
+  covey_process_test(process ${name} ${python} ${file} ${rest})
+endfunction()
 
 file(GLOB_RECURSE files CONFIGURE_DEPENDS *_test.py)
 foreach(file IN LISTS files)
@@ -35,9 +66,10 @@ foreach(file IN LISTS files)
     covey_process_test(process released_data ${python} ${file} -k *reads_the_same)
     covey_process_test(process released_data_shards ${python} ${file} -k more_shards)
   else()
-    covey_process_test(process ${name} ${python} ${file})
+    covey_process_file(${name} ${python} ${file})
   endif()
-  if(COVEY_SANITIZE AND name IN_LIST port_tests)
+  covey_test_tier(tier process.${name})
+  if(COVEY_SANITIZE AND tier STREQUAL "sampled")
     covey_process_test(sanitized ${name} ${python} ${file})
     set_tests_properties(sanitized.${name} PROPERTIES TIMEOUT 900 COST 100)
     set_property(TEST sanitized.${name} APPEND PROPERTY
@@ -60,13 +92,15 @@ set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
 set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
 # Its libraries keep their default timeouts of about a second.
 set_tests_properties(process.memcached_clients PROPERTIES RUN_SERIAL ON)
-set_property(TEST process.power_loss APPEND PROPERTY ENVIRONMENT COVEY_SEED=1)
+set_property(TEST process.archive_faults process.power_loss APPEND PROPERTY ENVIRONMENT COVEY_SEED=1)
+# Its six new nodes must join as one change, also on a machine that starts them slowly.
+set_property(TEST process.batches.doubling APPEND PROPERTY ENVIRONMENT COVEYD_MOVES_JOIN_WINDOW_MS=10000)
 # The stores of the releases have fixed ports.
 set_tests_properties(process.released_data process.released_data_shards process.upgrade PROPERTIES
   RESOURCE_LOCK released_ports)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
-foreach(long released_data:50 join:85 quotas:85 purge:80 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
+foreach(long released_data:50 join:85 quotas:85 purge.absent_node:80 smoke:60 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
         mergeable_purge:50 linearizable_members:45 linearizable_disaster:45 merge:45 ordered:45 membership:45
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30
@@ -78,22 +112,12 @@ foreach(long released_data:50 join:85 quotas:85 purge:80 batches:75 forming:70 l
   set_tests_properties(process.${name} PROPERTIES COST ${seconds})
 endforeach()
 
-covey_test_slots(1 process.release_from_git_history process.purge process.mergeable_purge
+covey_test_slots(1 process.release_from_git_history process.purge
   process.forming process.linearizable_disaster process.startup)
 covey_test_slots(4 process.autoscale process.dynamodb_faults process.kill process.moves
-  process.redis_apps process.redis_failover process.region_apps process.slow_links process.split process.upgrade)
+  process.redis_apps process.redis_failover process.region_apps process.slow_links process.split process.upgrade
+  process.batches.doubling process.moves.join_and_leave)
+# Its requests time out after a second, and it must extend a time to live of 3 seconds in time.
+covey_test_slots(4 process.mergeable_purge)
 
-# They need the programs of an earlier release.
-covey_slow_tests(process.release_from_git_history process.conversion process.region_upgrade process.upgrade
-  process.upgrade_backup)
-# The longest scenarios, and those that leave little of the machine to other tests.
-foreach(name archive_faults archive_retention archive_tools
-        autoscale availability balance batches clocks cluster_import data_centres disaster durability dynamodb_faults
-        dynamodb_regions failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
-        linearizable_recovery linearizable_redis load_split long_operations memcached_clients membership merge
-        mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
-        redis_failover region_apps region_leaders released_data_shards replication reshard restored
-        slow_links split ${port_tests})
-  covey_slow_tests(process.${name})
-endforeach()
 covey_default_test_slots()

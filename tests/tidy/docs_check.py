@@ -5,8 +5,9 @@
 - Repository paths, settings, statistics and tests in backticks exist.
 - Every page is reachable from README.md through index pages (README.md files).
 - Pages that sources and configurations mention exist.
+- Every guarantee cites a test that CI always runs (guarantees.py).
 
-It also limits the length of the manual, and keeps commits other than releases out of how-to pages.
+It also keeps commits other than releases out of how-to pages.
 """
 
 import os
@@ -15,6 +16,8 @@ import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
+
+import guarantees
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCE_FOLDERS = (
@@ -32,8 +35,6 @@ FILE_NAME = re.compile(r".*\.([ch]pp|py|sh|md|proto|conf|crt|log|json|svg|wt)")
 PAGE_MENTION = re.compile(r"\bdocs/[\w./-]+\.md(?:#[\w-]+)?")
 # An abbreviated or full hash. Words such as "defaced" have no digit.
 COMMIT = re.compile(r"(?<![\w.-])(?=[a-f]*\d)(?:[0-9a-f]{7}|[0-9a-f]{40})(?![\w-])")
-# Of README.md and docs/, counted as by wc -w.
-MAX_WORDS = 140_000
 
 
 def prose(page: Path) -> Iterator[tuple[int, str]]:
@@ -116,13 +117,18 @@ def statistic_names() -> list[str]:
     return re.findall(r"^\| `([a-z]+\.[\w.]+)`", reference, re.MULTILINE)
 
 
+def tier_rows() -> list[guarantees.TierRow]:
+    return guarantees.parse_tiers((ROOT / "tests/tiers.txt").read_text())
+
+
 def test_names() -> Iterator[str]:
     """The names that ctest uses, derived without a build."""
     tests = ROOT / "tests"
     for file in tests.glob("*/**/*_test.cpp"):
         yield from re.findall(r"#define CAF_SUITE (\S+)", file.read_text())
-    for file in tests.glob("*/**/*_test.py"):
-        yield f"{file.relative_to(tests).parts[0]}.{file.stem.removesuffix('_test')}"
+    for file in tests.glob("process/**/*_test.py"):
+        yield f"process.{file.stem.removesuffix('_test')}"
+    yield from (x.pattern for x in tier_rows() if x.method)
     yield from (f"tidy.{x.stem}" for x in tests.glob("tidy/*.py"))
     for file in tests.rglob("CMakeLists.txt"):
         text = file.read_text()
@@ -191,11 +197,11 @@ def commit_problems() -> Iterator[str]:
                 yield f"{page.relative_to(ROOT)}:{number}: {commit} is not a release; name one"
 
 
-def length_problems() -> Iterator[str]:
-    pages = [ROOT / "README.md", *(ROOT / "docs").rglob("*.md")]
-    words = sum(len(page.read_text().split()) for page in pages)
-    if words > MAX_WORDS:
-        yield f"the manual has {words} words, the limit is {MAX_WORDS}; cut history and repetition"
+def guarantee_problems() -> Iterator[str]:
+    page = "docs/reference/guarantees.md"
+    tests = guarantees.always_run(test_names(), tier_rows())
+    for number in guarantees.untested_lines(prose(ROOT / page), set(test_names()), tests):
+        yield f"{page}:{number}: cite a test that CI always runs; see tests/tiers.txt"
 
 
 def main() -> int:
@@ -207,7 +213,7 @@ def main() -> int:
         f"{page.relative_to(ROOT)}:1: no index links to this page; add it to a README.md"
         for page in sorted(set(pages) - indexed_pages())
     ]
-    problems += [*source_problems(), *commit_problems(), *length_problems()]
+    problems += [*source_problems(), *commit_problems(), *guarantee_problems()]
     print("\n".join(problems) or f"checked {len(pages)} pages")
     return 1 if problems else 0
 

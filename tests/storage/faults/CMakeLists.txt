@@ -17,5 +17,4 @@ foreach(name refusals failing_disks full_disks damaged_files damaged_segments
     ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
 endforeach()
 
-covey_slow_tests(storage.faults.full_disks)
 covey_default_test_slots()
