@@ -9,10 +9,7 @@ SANITIZER_SEEDS ?= 20
 folders := core messages storage actors runtime client tests bench examples
 sources = $(shell find $(folders) -name '*.[ch]pp')
 
-.PHONY: help
-help: ## List the targets
-	@awk -F ':.*## ' '/^### / {printf "%s%s:\n", (headings++ ? "\n" : ""), substr($$0, 5)} \
-	  /^[a-z0-9-]+:.*## / {printf "  make %-23s %s\n", $$1, $$2}' Makefile
+### Getting started
 
 .PHONY: run
 run: build ## Run three local nodes with all protocols and the console until Ctrl-C [DETACH=1 for background]
@@ -26,6 +23,18 @@ run-stop: ## Stop the nodes started by make run DETACH=1
 .PHONY: demo
 demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh
+
+.PHONY: build
+build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
+	@cmake --build --preset release -j $(JOBS) --target coveyd covey
+
+.PHONY: configure
+configure: setup
+	@cmake --preset release
+
+.PHONY: everything
+everything: setup-all configure
+	@cmake --build --preset release -j $(JOBS)
 
 # $(call run_tests,PRESET,LABEL,JOB_SLOTS[,REPORT_SUFFIX]). tests/schedule.cmake explains labels and job slots.
 run_tests = ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
@@ -76,10 +85,85 @@ sanitized-in-background:
 test-sanitized: sanitized
 	@$(call run_tests,asan,gate,7)
 
+.PHONY: help
+help: ## List the targets
+	@awk -F ':.*## ' '/^### / {printf "%s%s:\n", (headings++ ? "\n" : ""), substr($$0, 5)} \
+	  /^[a-z0-9-]+:.*## / {printf "  make %-23s %s\n", $$1, $$2}' Makefile
+
+### Other local clusters
+
+.PHONY: redis
+redis: build ## Run three local nodes for Redis applications until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) redis
+	@$(if $(DETACH),echo "Stop the nodes with: make redis-stop")
+
+.PHONY: redis-stop
+redis-stop: ## Stop the nodes started by make redis DETACH=1
+	@scripts/cluster.sh stop redis
+
+.PHONY: memcached
+memcached: build ## Run three local nodes for Memcached applications until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) memcached
+	@$(if $(DETACH),echo "Stop the nodes with: make memcached-stop")
+
+.PHONY: memcached-stop
+memcached-stop: ## Stop the nodes started by make memcached DETACH=1
+	@scripts/cluster.sh stop memcached
+
+.PHONY: dynamodb
+dynamodb: build ## Run three local nodes for DynamoDB applications until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) dynamodb
+	@$(if $(DETACH),echo "Stop the nodes with: make dynamodb-stop")
+
+.PHONY: dynamodb-stop
+dynamodb-stop: ## Stop the nodes started by make dynamodb DETACH=1
+	@scripts/cluster.sh stop dynamodb
+
+.PHONY: cluster
+cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]
+	@COVEY_CERTS=$(CERTS) scripts/cluster.sh $(if $(DETACH),start,foreground)
+	@$(if $(DETACH),echo "Stop the nodes with: make cluster-stop")
+
+.PHONY: cluster-stop
+cluster-stop: ## Stop the nodes started by make cluster DETACH=1
+	@scripts/cluster.sh stop
+
+.PHONY: certs
+certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
+	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))
+
+### Development
+
+.PHONY: format
+format: ## Format the C++ sources
+	@clang-format -i $(sources)
+
+.PHONY: lint
+lint: setup-all ## Check C++ formatting, shell scripts and Python code
+	@clang-format --dry-run -Werror $(sources)
+	@shellcheck .ci/run $$(git ls-files '*.sh')
+	@flake8 $$(git ls-files '*.py')
+	@mypy tests/harness tests/process
+	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/soak tests/storage/faults tests/simulation tests/tidy bench; do \
+	  MYPYPATH=$$folder mypy $$folder/*.py || exit 1; done
+	@MYPYPATH=scripts mypy --disallow-untyped-defs scripts/*.py tests/*.py
+
+.PHONY: tidy
+tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for every file, PATHS="core client"]
+	@cmake --build --preset release --target covey_generated
+	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
+
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
 	@cmake --preset asan
 	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
+
+.PHONY: update-seeds
+update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow
+	@cmake --build --preset release -j $(JOBS) --target covey_simulate
+	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --update
+
+### Longer tests
 
 .PHONY: test-second-tier
 test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
@@ -131,11 +215,6 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 	@cmake --build --preset tsan -j $(JOBS)
 	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B -m tests.process.runtime.thread_sanitizer
 
-.PHONY: update-seeds
-update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow
-	@cmake --build --preset release -j $(JOBS) --target covey_simulate
-	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --update
-
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
 	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-slow JOBS=$(JOBS)'
@@ -160,125 +239,12 @@ test-dynamodb-apps: build ## Test four DynamoDB libraries and OpenTofu's state l
 	  --override-channels --channel conda-forge opentofu=1.11 pynamodb=6.0
 	@COVEY_BIN=build/release python3 -B -m tests.process.dynamodb.dynamodb_apps -v $(if $(ONLY),-k $(ONLY))
 
+### Fault injection
+
 .PHONY: histories
 histories: setup-all build ## Check Redis and Memcached commands for anomalies under faults [SECONDS=60 per fault]
 	@COVEY_BIN=build/release tests/histories/histories.py --seconds $(or $(SECONDS),60) --out build/histories
 	@COVEY_BIN=build/release tests/histories/cache_histories.py --seconds $(or $(SECONDS),60)
-
-.PHONY: build
-build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
-	@cmake --build --preset release -j $(JOBS) --target coveyd covey
-
-.PHONY: configure
-configure: setup
-	@cmake --preset release
-
-.PHONY: everything
-everything: setup-all configure
-	@cmake --build --preset release -j $(JOBS)
-
-.PHONY: setup
-setup: ## Install the Debian packages needed to build coveyd and covey
-	@scripts/setup-debian.sh
-
-.PHONY: setup-all
-setup-all: ## Also install the packages needed for tests, benchmarks and linters
-	@scripts/setup-debian.sh all
-
-.PHONY: redis
-redis: build ## Run three local nodes for Redis applications until Ctrl-C [DETACH=1 for background]
-	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) redis
-	@$(if $(DETACH),echo "Stop the nodes with: make redis-stop")
-
-.PHONY: redis-stop
-redis-stop: ## Stop the nodes started by make redis DETACH=1
-	@scripts/cluster.sh stop redis
-
-.PHONY: memcached
-memcached: build ## Run three local nodes for Memcached applications until Ctrl-C [DETACH=1 for background]
-	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) memcached
-	@$(if $(DETACH),echo "Stop the nodes with: make memcached-stop")
-
-.PHONY: memcached-stop
-memcached-stop: ## Stop the nodes started by make memcached DETACH=1
-	@scripts/cluster.sh stop memcached
-
-.PHONY: dynamodb
-dynamodb: build ## Run three local nodes for DynamoDB applications until Ctrl-C [DETACH=1 for background]
-	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) dynamodb
-	@$(if $(DETACH),echo "Stop the nodes with: make dynamodb-stop")
-
-.PHONY: dynamodb-stop
-dynamodb-stop: ## Stop the nodes started by make dynamodb DETACH=1
-	@scripts/cluster.sh stop dynamodb
-
-.PHONY: cluster
-cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]
-	@COVEY_CERTS=$(CERTS) scripts/cluster.sh $(if $(DETACH),start,foreground)
-	@$(if $(DETACH),echo "Stop the nodes with: make cluster-stop")
-
-.PHONY: cluster-stop
-cluster-stop: ## Stop the nodes started by make cluster DETACH=1
-	@scripts/cluster.sh stop
-
-.PHONY: package
-package: setup ## Build Debian packages of the last commit in build/packages
-	@scripts/build-packages.sh $(JOBS)
-
-.PHONY: package-test
-package-test: ## Install, upgrade and remove the packages in a clean Debian system (needs root)
-	@tests/package/install_test.sh
-
-.PHONY: tarball
-tarball: setup-artifacts $(if $(PROGRAMS),,build) ## Build a relocatable tarball in build/artifacts [PROGRAMS=DIR, if already built]
-	@scripts/build_artifacts.py tarball $(or $(PROGRAMS),build/release) build/artifacts
-
-.PHONY: image
-image: setup-artifacts $(if $(PROGRAMS),,build) ## Build a container image in build/artifacts, without a daemon [PROGRAMS=DIR]
-	@scripts/build_artifacts.py image $(or $(PROGRAMS),build/release) build/artifacts
-
-.PHONY: setup-artifacts
-setup-artifacts: setup
-	@scripts/setup-debian.sh artifacts
-
-# $(call container_tests,NAME...). Debian's Python has the yaml and redis modules. Code 77 is a skip.
-container_tests = scripts/setup-debian.sh containers && for name in $(1); do \
-  COVEY_LONG_TESTS=$(LONG) /usr/bin/python3 -B tests/containers/$${name}_test.py -v || [ $$? = 77 ] || exit 1; done
-
-.PHONY: test-containers
-test-containers: test-artifacts test-kubernetes ## Run test-artifacts and test-kubernetes (needs root) [LONG=1]
-
-.PHONY: test-artifacts
-test-artifacts: tarball image ## Test the tarball, the image and the Compose file (needs root)
-	@$(call container_tests,tarball image)
-
-.PHONY: test-kubernetes
-test-kubernetes: image ## Test the Helm chart and the Kubernetes manifests (needs root) [LONG=1]
-	@$(call container_tests,helm helm_nodes kubernetes)
-
-.PHONY: container-tools
-container-tools: ## Install the validators for make test-containers in build/tools (needs micromamba)
-	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/tools" --override-channels --channel conda-forge \
-	  docker-compose=5.5 etcd=3.4 kubernetes-client=1.34 kubernetes-server=1.34 kubernetes-helm=4.2
-
-.PHONY: manifests
-manifests: ## Generate configs/kubernetes from the Helm chart (needs make container-tools)
-	@scripts/generate-manifests.sh
-
-.PHONY: redis-servers
-redis-servers: ## Install Redis 8 and Valkey 9 for the import tests in build/redis-servers (needs micromamba)
-	@for server in redis-server=8.8 valkey-server=9.1; do \
-	  micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-servers/$${server%%-*}" \
-	    --override-channels --channel conda-forge $$server || exit 1; done
-
-.PHONY: backup-tools
-backup-tools: ## Install MinIO and OpenTofu for the backup tests in build/backup-tools (needs micromamba)
-	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/backup-tools" --override-channels --channel conda-forge \
-	  minio-server=2025.01 opentofu=1.11 terraform-provider-aws=6.46
-
-.PHONY: certs
-certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
-	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))
 
 .PHONY: simulate
 simulate: setup-all ## Simulate a cluster under faults [SEEDS=1000 VIRTUAL=30, or SEED=42 to trace one run]
@@ -310,6 +276,8 @@ soak: build ## Run three applications through an upgrade, an hour of faults and 
 	@COVEY_BIN=build/release /usr/bin/python3 -B tests/soak/soak.py \
 	  $(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED))
 
+### Benchmarks
+
 .PHONY: bench
 bench: setup-all configure ## Benchmark a new three-node cluster (see bench/README.md)
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
@@ -332,21 +300,69 @@ thousand-members: setup-all configure ## Simulate links, gossip and epochs of a 
 	@cmake --build --preset release -j $(JOBS) --target covey_members_sim
 	@build/release/covey_members_sim --members $(or $(MEMBERS),1000) --seeds $(or $(SEED),1)
 
-.PHONY: format
-format: ## Format the C++ sources
-	@clang-format -i $(sources)
+### Packages and containers
 
-.PHONY: lint
-lint: setup-all ## Check C++ formatting, shell scripts and Python code
-	@clang-format --dry-run -Werror $(sources)
-	@shellcheck .ci/run $$(git ls-files '*.sh')
-	@flake8 $$(git ls-files '*.py')
-	@mypy tests/harness tests/process
-	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/soak tests/storage/faults tests/simulation tests/tidy bench; do \
-	  MYPYPATH=$$folder mypy $$folder/*.py || exit 1; done
-	@MYPYPATH=scripts mypy --disallow-untyped-defs scripts/*.py tests/*.py
+.PHONY: package
+package: setup ## Build Debian packages of the last commit in build/packages
+	@scripts/build-packages.sh $(JOBS)
 
-.PHONY: tidy
-tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for every file, PATHS="core client"]
-	@cmake --build --preset release --target covey_generated
-	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
+.PHONY: package-test
+package-test: ## Install, upgrade and remove the packages in a clean Debian system (needs root)
+	@tests/package/install_test.sh
+
+.PHONY: tarball
+tarball: setup-artifacts $(if $(PROGRAMS),,build) ## Build a relocatable tarball in build/artifacts [PROGRAMS=DIR, if already built]
+	@scripts/build_artifacts.py tarball $(or $(PROGRAMS),build/release) build/artifacts
+
+.PHONY: image
+image: setup-artifacts $(if $(PROGRAMS),,build) ## Build a container image in build/artifacts, without a daemon [PROGRAMS=DIR]
+	@scripts/build_artifacts.py image $(or $(PROGRAMS),build/release) build/artifacts
+
+# $(call container_tests,NAME...). Debian's Python has the yaml and redis modules. Code 77 is a skip.
+container_tests = scripts/setup-debian.sh containers && for name in $(1); do \
+  COVEY_LONG_TESTS=$(LONG) /usr/bin/python3 -B tests/containers/$${name}_test.py -v || [ $$? = 77 ] || exit 1; done
+
+.PHONY: test-containers
+test-containers: test-artifacts test-kubernetes ## Run test-artifacts and test-kubernetes (needs root) [LONG=1]
+
+.PHONY: test-artifacts
+test-artifacts: tarball image ## Test the tarball, the image and the Compose file (needs root)
+	@$(call container_tests,tarball image)
+
+.PHONY: test-kubernetes
+test-kubernetes: image ## Test the Helm chart and the Kubernetes manifests (needs root) [LONG=1]
+	@$(call container_tests,helm helm_nodes kubernetes)
+
+.PHONY: manifests
+manifests: ## Generate configs/kubernetes from the Helm chart (needs make container-tools)
+	@scripts/generate-manifests.sh
+
+### Dependencies
+
+.PHONY: setup
+setup: ## Install the Debian packages needed to build coveyd and covey
+	@scripts/setup-debian.sh
+
+.PHONY: setup-all
+setup-all: ## Also install the packages needed for tests, benchmarks and linters
+	@scripts/setup-debian.sh all
+
+.PHONY: setup-artifacts
+setup-artifacts: setup
+	@scripts/setup-debian.sh artifacts
+
+.PHONY: container-tools
+container-tools: ## Install the validators for make test-containers in build/tools (needs micromamba)
+	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/tools" --override-channels --channel conda-forge \
+	  docker-compose=5.5 etcd=3.4 kubernetes-client=1.34 kubernetes-server=1.34 kubernetes-helm=4.2
+
+.PHONY: redis-servers
+redis-servers: ## Install Redis 8 and Valkey 9 for the import tests in build/redis-servers (needs micromamba)
+	@for server in redis-server=8.8 valkey-server=9.1; do \
+	  micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-servers/$${server%%-*}" \
+	    --override-channels --channel conda-forge $$server || exit 1; done
+
+.PHONY: backup-tools
+backup-tools: ## Install MinIO and OpenTofu for the backup tests in build/backup-tools (needs micromamba)
+	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/backup-tools" --override-channels --channel conda-forge \
+	  minio-server=2025.01 opentofu=1.11 terraform-provider-aws=6.46
