@@ -17,6 +17,8 @@ POLICIES = *STORED_POLICIES, "cache"
 # The preset serves the Redis databases 0 to 15.
 DATABASES = {policy: 16 + i for i, policy in enumerate(POLICIES)}
 TABLE = "Orders"
+# A SET without options has a fast path, so the tests send both forms.
+SET_OPTIONS = {"SET": [], "SET-EX": ["EX", "3600"]}
 # A request waits for an election or a busy machine instead of failing.
 SETTINGS: dict[str, Any] = {"limits.default-timeout-ms": 20_000}
 
@@ -68,15 +70,17 @@ class SmokeTest(PresetCase, HttpTest):
         """Writes with a native put and with SET under each policy, and with PutItem."""
         for policy in policies:
             self.covey(node, "--keyspace", policy, "put", f"put:{key}", value_of(key, "put"))
-            reply = self.select(node, policy).run(["SET", f"SET:{key}", value_of(key, "SET")])
-            self.assertEqual(reply, "+OK", policy)
+            redis = self.select(node, policy)
+            for writer, options in SET_OPTIONS.items():
+                reply = redis.run(["SET", f"{writer}:{key}", value_of(key, writer), *options])
+                self.assertEqual(reply, "+OK", policy)
         self.connect_dynamodb(node).call("PutItem", TableName=TABLE, Item=item_of(key))
 
     def check(self, node: str, key: str, policies: tuple[str, ...]) -> None:
         """Reads all that `write` has written. Both the native and the Redis port read each key."""
         for policy in policies:
             redis = self.select(node, policy)
-            for writer in "put", "SET":
+            for writer in "put", *SET_OPTIONS:
                 name, value = f"{writer}:{key}", value_of(key, writer)
                 where = f"{policy} through {node}"
                 self.assertEqual(self.covey(node, "--keyspace", policy, "get", name), value, where)
