@@ -143,9 +143,16 @@ core::reply needs_linearizable(const core::command_spec& spec);
 inline constexpr const char* cross_slot_error
   = "CROSSSLOT Keys in request don't hash to the same slot";
 
+/// The `number` that marks a nil as `no_reply`. An ordinary nil has the number
+/// 0, and `reply::null_array` has 1.
+inline constexpr int64_t no_reply_marker = 2;
+
 /// Nothing is sent for this reply, so its connection must be closing.
 inline core::reply no_reply() {
-  return {core::reply::kind::nil, 2, {}, {}};
+  return {core::reply::kind::nil, no_reply_marker, {}, {}};
+}
+inline bool is_no_reply(const core::reply& x) {
+  return x.what == core::reply::kind::nil && x.number == no_reply_marker;
 }
 
 /// The only function that turns a failure into a Redis error.

@@ -311,7 +311,7 @@ void redis_session::finish(uint64_t number, const reply& x,
   complete(number, [&](std::string& out) {
     if (text)
       write_text(x.what, *text, out);
-    else if (x.what != reply::kind::nil || x.number != no_reply().number)
+    else if (!is_no_reply(x))
       write_reply(x, state_->client.protocol, out);
   });
   if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
