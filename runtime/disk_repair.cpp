@@ -25,7 +25,20 @@ constexpr uint64_t rebuild_wait_ms = 30'000;
 /// A disk that ruins every copy would otherwise be filled with them.
 constexpr size_t max_copies_set_aside = 3;
 
-constexpr const char* no_node_reachable = "no other node is reachable";
+enum class obstacle_kind : uint8_t {
+  none,
+  too_few_members,
+  too_many_copies,
+  no_node_reachable,
+  copy_is_needed,
+};
+
+/// Why the node's data cannot be moved aside and rebuilt from other replicas.
+struct rebuild_obstacle {
+  obstacle_kind kind = obstacle_kind::none;
+  /// The reason for the operator. Empty if there is no obstacle.
+  std::string text;
+};
 
 bool may_have_other_replicas(const node_config& config) {
   return can_come_back(config) || knows_no_members(config);
@@ -40,15 +53,18 @@ std::vector<node_address> addresses_of_others(const wire::StatusReply& status,
   return result;
 }
 
-/// Asks the other members. Empty if the node's data can be moved aside.
-std::string find_rebuild_obstacle(const node_config& config, copy_state state) {
+/// Asks the other members whether the node's data can be moved aside.
+rebuild_obstacle find_rebuild_obstacle(const node_config& config,
+                                       copy_state state) {
   if (!may_have_other_replicas(config))
-    return "the cluster has fewer than three members";
+    return {obstacle_kind::too_few_members,
+            "the cluster has fewer than three members"};
   if (storage::count_set_aside(config.node.data_directory)
       >= max_copies_set_aside)
-    return "its data was moved aside " + std::to_string(max_copies_set_aside)
-           + " times before: replace the disk, or move those copies to "
-             "another disk; they may hold writes that no other replica has";
+    return {obstacle_kind::too_many_copies,
+            "its data was moved aside " + std::to_string(max_copies_set_aside)
+              + " times before: replace the disk, or move those copies to "
+                "another disk; they may hold writes that no other replica has"};
   auto ask = [&config](const std::vector<node_address>& nodes) {
     auto replies = inquiry{config}.status(nodes);
     auto is_useless = [&config](const wire::StatusReply& x) {
@@ -63,8 +79,12 @@ std::string find_rebuild_obstacle(const node_config& config, copy_state state) {
   auto replies = ask(applicant{config, {}}.nodes());
   if (!replies.empty())
     replies = ask(addresses_of_others(replies.front(), config.node.name));
-  return replies.empty() ? no_node_reachable
-                         : why_copy_is_needed(config.node.name, state, replies);
+  if (replies.empty())
+    return {obstacle_kind::no_node_reachable, "no other node is reachable"};
+  auto why = why_copy_is_needed(config.node.name, state, replies);
+  if (why.empty())
+    return {};
+  return {obstacle_kind::copy_is_needed, std::move(why)};
 }
 
 } // namespace
@@ -95,8 +115,8 @@ next_step disk_repair::rebuild_unserved(storage::failure& error) {
   if (!was_persistent_)
     return next_step::serve;
   if (auto obstacle = find_rebuild_obstacle(config_, copy_state::failing);
-      !obstacle.empty()) {
-    report_obstacle(describe_failure(), obstacle);
+      obstacle.kind != obstacle_kind::none) {
+    report_obstacle(describe_failure(), obstacle.text);
     return next_step::serve;
   }
   return come_back(config_, describe_failure(), error) ? next_step::restart
@@ -123,20 +143,21 @@ next_step disk_repair::after_failed_start(storage::failure& error) {
   auto end_ms = steady_ms() + rebuild_wait_ms;
   for (;;) {
     auto obstacle = find_rebuild_obstacle(config_, copy_state::damaged);
-    if (obstacle.empty())
+    if (obstacle.kind == obstacle_kind::none)
       return come_back(config_, found, error) ? next_step::restart
                                               : next_step::fail;
-    if (obstacle == no_node_reachable || steady_ms() >= end_ms) {
+    if (obstacle.kind == obstacle_kind::no_node_reachable
+        || steady_ms() >= end_ms) {
       error = {storage::failure_kind::passing,
                found
                  + ": the node cannot be rebuilt from the other replicas yet, "
                    "because "};
-      error.text += obstacle
+      error.text += obstacle.text
                     + "; restart it once that is resolved, or see "
                       "docs/how-to/recover.md";
       return next_step::fail;
     }
-    report_obstacle(found, obstacle);
+    report_obstacle(found, obstacle.text);
     if (!wait_(std::chrono::seconds{1}))
       return next_step::stop;
   }
@@ -159,7 +180,7 @@ bool disk_repair::check(node& running) {
   if (!streak.is_persistent(now_ms) || now_ms < next_inquiry_ms_)
     return false;
   auto current = running.current_config();
-  auto obstacle = find_rebuild_obstacle(current, copy_state::failing);
+  auto obstacle = find_rebuild_obstacle(current, copy_state::failing).text;
   next_inquiry_ms_ = steady_ms() + rebuild_inquiry_period_ms;
   if (!obstacle.empty())
     handover_ = {};
