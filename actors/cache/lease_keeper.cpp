@@ -13,7 +13,7 @@ constexpr uint64_t lease_id_step = ticket::max_purpose + 1;
 
 bool confirms(const node_context& node, const core::epoch_id& x) {
   // A node that has lost data may have forgotten a vote.
-  return !node.disk.lost && node.cluster.voted_epoch <= x.number;
+  return !node.disk.doubt.is_raised() && node.cluster.voted_epoch <= x.number;
 }
 
 size_t count_voters(const node_context& node, const core::epoch& current,

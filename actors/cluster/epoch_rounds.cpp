@@ -27,8 +27,8 @@ void epoch_rounds::publish_vote() const {
 bool epoch_rounds::may_vote() const {
   // A node that has forgotten a vote could cast a different one.
   const auto& me = store_.newest()->members[cx_.node->self];
-  return !cx_.node->disk.lost && !acceptor_.abstains() && core::votes(me)
-         && me.id == cx_.node->me().id;
+  return !cx_.node->disk.doubt.is_raised() && !acceptor_.abstains()
+         && core::votes(me) && me.id == cx_.node->me().id;
 }
 
 std::vector<core::uuid> epoch_rounds::voters() const {
@@ -168,13 +168,14 @@ bool epoch_rounds::review_vote() {
     store_.save(epoch_store::vote_name, acceptor_.state());
   };
   // Of two voters both are needed, and the other remembers what was accepted.
-  if (cx_.node->disk.lost && !acceptor_.abstains() && voters().size() >= 3) {
+  if (cx_.node->disk.doubt.is_raised() && !acceptor_.abstains()
+      && voters().size() >= 3) {
     acceptor_.abstain();
     accepted_since_ms_ = 0;
-    // Until this is saved, `disk.lost` keeps the node from voting.
+    // Until this is saved, the doubt itself keeps the node from voting.
     save();
   }
-  if (!acceptor_.abstains() || cx_.node->disk.lost) {
+  if (!acceptor_.abstains() || cx_.node->disk.doubt.is_raised()) {
     trusted_since_ms_ = cx_.now_ms();
     return false;
   }

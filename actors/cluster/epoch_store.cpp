@@ -1,5 +1,6 @@
 #include "covey/actors/cluster/epoch_store.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
@@ -49,7 +50,7 @@ bool report_if_reverted(const node_context& node, const core::epoch& newest,
              + std::to_string(newest.id.number)
              + " from a later epoch: the member index of " + mine->name
              + " now belongs to another member";
-  node.doubt_disk(std::nullopt, why);
+  doubt_disk(node, std::nullopt, why);
   if (node.hooks.on_disk_lost)
     node.hooks.on_disk_lost(why);
   return true;

@@ -107,7 +107,7 @@ core::own_state gossiper_state::own() {
   out.load = static_cast<uint32_t>(std::min<uint64_t>(
     node->worker.total(&node_counters::inflight), UINT32_MAX));
   // Others do not ask it for what it may not tell.
-  out.catching_up = node->disk.catching_up || node->disk.lost;
+  out.catching_up = node->disk.catching_up || node->disk.doubt.is_raised();
   out.moving = moving();
   out.written = node->disk.written;
   out.token_format = core::newest_token_format;

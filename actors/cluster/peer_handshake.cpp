@@ -1,5 +1,6 @@
 #include "covey/actors/cluster/peer_handshake.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/kinship.hpp"
 #include "covey/core/cluster/gossip/run.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
@@ -135,7 +136,7 @@ bool peer_handshake::detect_data_loss(const Message& in) const {
   if (in.known_run() > node.run && node.hooks.on_run_met)
     node.hooks.on_run_met(node.me().id, in.known_run());
   // Until that start, every handshake with this peer repeats the same report.
-  if (in.known_run() > node.run && cx_.signals().knows_more)
+  if (in.known_run() > node.run && node.disk.doubt.has_witness(cx_.config.peer))
     return false;
   std::string why;
   if (node.has_forgotten(in.known_run()))
@@ -156,7 +157,7 @@ bool peer_handshake::detect_data_loss(const Message& in) const {
     "switching to new writer IDs (incarnations) and will not serve reads until "
     "it is repaired from the other replicas",
     why);
-  node.doubt_disk(cx_.config.peer, why);
+  doubt_disk(node, cx_.config.peer, why);
   return true;
 }
 
@@ -180,8 +181,9 @@ peer_handshake::check(const wire::PeerWelcome& in,
   if (in.code() != 0) {
     // The peer refuses a boot generation older than one that it has seen.
     auto is_outdated = is_peer && in.known_run() > cx_.node->run;
-    out.has_lost_data
-      = is_outdated && !cx_.signals().knows_more && detect_data_loss(in);
+    out.has_lost_data = is_outdated
+                        && !cx_.node->disk.doubt.has_witness(cx_.config.peer)
+                        && detect_data_loss(in);
     out.has_epoch = !in.epoch().empty();
     out.error = "the peer rejected the connection: " + in.text();
     if (is_outdated)

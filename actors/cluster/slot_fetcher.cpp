@@ -134,7 +134,7 @@ void slot_fetcher::pump() {
   if (!copier_ || copier_->finished())
     return;
   auto find = [this](const core::group_slot& what) {
-    return cx_.sources_of(what, cx_.node->disk.lost);
+    return cx_.sources_of(what, cx_.node->disk.doubt.is_raised());
   };
   // A full disk copies nothing, but a lower replication factor needs only
   // comparisons, and frees space.

@@ -20,7 +20,7 @@ next_step forward_path::start(pending_request& r, client_op& op) {
     return send_to(r, *next);
   if (cx_.router.expects_replica(r.list, cx_.now_us))
     return next_step::await_replicas;
-  if (is_replica && cx_.node->disk.lost)
+  if (is_replica && cx_.node->disk.doubt.is_raised())
     cx_.responses.reject(
       r, errc::disk_lost,
       cx_.node->me().name
@@ -73,7 +73,7 @@ forward_path::next_candidate(const pending_request& r,
       continue;
     tried |= core::only(i);
     const auto& disk = cx_.node->disk;
-    if (r.list[i] != cx_.node->self || (!disk.full && !disk.lost))
+    if (r.list[i] != cx_.node->self || (!disk.full && !disk.doubt.is_raised()))
       return i;
   }
   return std::nullopt;

@@ -78,11 +78,12 @@ bool partition_host_state::awaits_greetings() const {
 void partition_host_state::supervise_replicas() {
   const auto& me = view_->at(node_->self);
   auto& permit = node_->cluster.partition_hosts.permit;
-  auto doubts = node_->disk.doubts.load();
+  auto doubts = node_->disk.doubt.times_raised();
   auto may_vote
     = identity_ ? identity_->update(
-        {me.voter, doubts, node_->disk.lost, has_partitions_}, random_())
-                : permit.allows(me.voter, node_->disk.doubts);
+        {me.voter, doubts, node_->disk.doubt.is_raised(), has_partitions_},
+        random_())
+                : permit.allows(me.voter, node_->disk.doubt);
   if (!may_vote || me.state == core::member_state::removed) {
     if (identity_)
       permit.revoke();

@@ -36,8 +36,6 @@ struct peer_state {
   /// Its highest core::member_row::written, and the generation that sent it.
   std::atomic<uint64_t> written{0};
   std::atomic<uint64_t> written_run{0};
-  /// The peer has seen a later state of this node than the local disk holds.
-  std::atomic<bool> knows_more{false};
   // From gossip (core::member_row). `carriers_ms` and `told` are also set for
   // this node.
   std::atomic<uint64_t> carriers_ms{0};
@@ -65,7 +63,6 @@ struct peer_state {
     redis_port = 0;
     std::atomic_store(&redis_host, {});
     told.set({});
-    knows_more = false;
   }
 };
 

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/doubt_state.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
 #include <atomic>
@@ -36,15 +37,6 @@ struct disk_signals {
   std::atomic<uint64_t> room{UINT64_MAX};
   /// Durable commits of all shards.
   std::atomic<uint64_t> written{0};
-  /// The disk lacks data that it once held, so this node refuses reads.
-  std::atomic<bool> lost{false};
-  /// How often a peer has newly raised that doubt since the process started.
-  std::atomic<uint64_t> doubts{0};
-  /// When that was noticed and repair could start, in microseconds since 1970.
-  /// 0 while the disk is trusted.
-  std::atomic<uint64_t> doubted_since_us{0};
-  /// This epoch must be adopted before that repair, since it has new members.
-  std::atomic<uint64_t> doubted_before_epoch{0};
   /// This node is receiving writes that it missed.
   std::atomic<bool> catching_up{false};
   /// By member.
@@ -61,6 +53,8 @@ struct disk_signals {
   /// The slots that have hints; null until reported. Use std::atomic_load and
   /// std::atomic_store.
   std::vector<std::shared_ptr<const core::hint_report>> hint_reports;
+  /// Whether the disk may lack data that it once held.
+  doubt_state doubt;
 };
 
 } // namespace covey

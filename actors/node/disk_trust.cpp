@@ -1,12 +1,27 @@
 #include "covey/actors/node/disk_trust.hpp"
 
+#include "covey/actors/node/node_context.hpp"
 #include "covey/core/leaderless/repair/purge.hpp"
 
 namespace covey {
 
+void doubt_disk(const node_context& node,
+                std::optional<core::member_index> witness,
+                const std::string& why) {
+  auto& doubt = node.disk.doubt;
+  const auto& hooks = node.hooks;
+  auto is_new_witness = doubt.raise(witness, node.wall_us(), [&hooks, &why] {
+    if (hooks.on_disk_doubted)
+      hooks.on_disk_doubted(why);
+  });
+  if (is_new_witness && hooks.on_disk_lost
+      && doubt.is_confirmed(node.newest_view()->epoch(), node.self))
+    hooks.on_disk_lost(why);
+}
+
 bool disk_allows(const disk_signals& disk, const replica_op& op,
                  planted_bug planted) {
-  if (!disk.lost)
+  if (!disk.doubt.is_raised())
     return true;
   if (op.is<local_write>())
     return may_build_on_disk(disk, planted);
@@ -20,12 +35,13 @@ bool disk_allows(const disk_signals& disk, const replica_op& op,
 
 bool may_build_on_disk(const disk_signals& disk, planted_bug planted) {
   // Only a write that this node coordinates can reuse a dot.
-  return !disk.lost || is_planted(planted, planted_bug::build_on_doubt)
+  return !disk.doubt.is_raised()
+         || is_planted(planted, planted_bug::build_on_doubt)
          || is_planted(planted, planted_bug::keep_incarnation_in_doubt);
 }
 
 uint64_t offered_watermark(const disk_signals& disk, uint64_t watermark_ms) {
-  return disk.lost ? core::carrier::in_doubt : watermark_ms;
+  return disk.doubt.is_raised() ? core::carrier::in_doubt : watermark_ms;
 }
 
 } // namespace covey

@@ -8,8 +8,19 @@
 #include "covey/messages/replica_operations.hpp"
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
 namespace covey {
+
+struct node_context;
+
+/// Puts the disk in doubt, and tells the runtime through the node's hooks if
+/// the doubt is new or `witness` confirms it. `witness` is empty if the
+/// evidence does not come from a known member.
+void doubt_disk(const node_context& node,
+                std::optional<core::member_index> witness,
+                const std::string& why);
 
 /// Whether the state of the disk lets the replica execute `op`. A disk in doubt
 /// only stores what others send: it serves no reads, takes no part in rounds,

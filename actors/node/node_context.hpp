@@ -105,6 +105,7 @@ public:
   replace_view(const std::shared_ptr<const core::cluster_view>& next) const {
     for (auto m : next->renewed()) {
       cluster.peers[m].forget();
+      disk.doubt.forget_witness(m);
       disk.hints[m].rows = disk.hints[m].bytes = disk.hints[m].since_ms = 0;
       statistics.peers[m].forget();
     }
@@ -112,46 +113,9 @@ public:
     std::atomic_store(&shared_->newest_view, next);
     cluster.newest_view = next.get();
   }
-  /// `witness` has met more of this node than its disk has; nobody: one whom we
-  /// do not know yet. One may be wrong: so the node stops answering reads, and
-  /// keeps its data until a majority of the others says the same.
-  void doubt_disk(std::optional<core::member_index> witness,
-                  const std::string& why) const {
-    auto news = witness && !cluster.peers[*witness].knows_more.exchange(true);
-    if (!disk.lost.exchange(true)) {
-      ++disk.doubts;
-      disk.doubted_since_us = wall_us();
-      if (hooks.on_disk_doubted)
-        hooks.on_disk_doubted(why);
-    }
-    if (news && is_outvoted() && hooks.on_disk_lost)
-      hooks.on_disk_lost(why);
-  }
-  /// All that the others had when the doubt arose is here.
-  void trust_disk() const {
-    for (auto& peer : cluster.peers)
-      peer.knows_more = false;
-    disk.doubted_since_us = 0;
-    disk.lost = false;
-    if (hooks.on_disk_whole)
-      hooks.on_disk_whole();
-  }
   /// Nothing if `id` is of no member.
   std::optional<core::member_index> member_of(const core::uuid& id) const {
     return newest_view()->member_of(id);
-  }
-
-private:
-  bool is_outvoted() const {
-    auto view = newest_view();
-    size_t others = 0;
-    size_t witnesses = 0;
-    for (core::member_index m = 0; m < view->members(); ++m)
-      if (m != self && core::votes(view->at(m))) {
-        ++others;
-        witnesses += cluster.peers[m].knows_more ? 1 : 0;
-      }
-    return witnesses > others / 2;
   }
 };
 

@@ -1,6 +1,7 @@
 #include "covey/actors/node/partition_signals.hpp"
 
 #include "covey/actors/node/clients/change_queue.hpp"
+#include "covey/actors/node/doubt_state.hpp"
 #include "covey/actors/node/operation_queue.hpp"
 #include "covey/core/linearizable/host_share.hpp"
 #include "covey/core/linearizable/replica_budget.hpp"
@@ -20,10 +21,9 @@ void voting_permit::grant(uint64_t voter, uint64_t doubts) {
   doubts_ = doubts;
 }
 
-bool voting_permit::allows(uint64_t voter,
-                           const std::atomic<uint64_t>& doubts) const {
+bool voting_permit::allows(uint64_t voter, const doubt_state& doubt) const {
   auto granted_at = doubts_.load();
-  return voter_ == voter && doubts == granted_at;
+  return voter_ == voter && doubt.times_raised() == granted_at;
 }
 
 partition_signals::partition_signals()

@@ -16,6 +16,7 @@
 namespace covey {
 
 class change_queue;
+class doubt_state;
 class operation_queue;
 
 namespace core {
@@ -27,14 +28,14 @@ class settings_survey;
 /// tells the others through this. Any thread may call `allows`.
 class voting_permit {
 public:
-  /// `voter` is as in core::member, and `doubts` as in disk_signals.
+  /// `voter` is as in core::member, and `doubts` is doubt_state::times_raised.
   void grant(uint64_t voter, uint64_t doubts);
   void revoke() {
     doubts_ = revoked;
   }
   /// False as soon as there is a new doubt, whether the first host has seen it
   /// or not.
-  bool allows(uint64_t voter, const std::atomic<uint64_t>& doubts) const;
+  bool allows(uint64_t voter, const doubt_state& doubt) const;
 
 private:
   static constexpr uint64_t revoked = UINT64_MAX;

@@ -1,6 +1,7 @@
 // The supervisor's part in epochs: the node goes on with one, and peers are let
 // in by it.
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/kinship.hpp"
 #include "covey/actors/node/supervisor.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
@@ -168,12 +169,11 @@ void supervisor_state::catch_up(const wire::PeerHello& in) {
                                 history_of(in.history())})});
   if (!node->has_forgotten(in.known_run()))
     return;
-  node->disk.doubted_before_epoch = in.epoch_number();
-  node->doubt_disk(
-    std::nullopt,
-    in.node().substr(0, 64) + " has seen boot generation "
-      + std::to_string(in.known_run())
-      + " of this node, but the data directory has no record of it");
+  node->disk.doubt.require_epoch(in.epoch_number());
+  doubt_disk(*node, std::nullopt,
+             in.node().substr(0, 64) + " has seen boot generation "
+               + std::to_string(in.known_run())
+               + " of this node, but the data directory has no record of it");
   renew_shards();
 }
 

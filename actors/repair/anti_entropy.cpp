@@ -199,7 +199,7 @@ private:
       return;
     auto task = manual_ ? manual_->next() : std::nullopt;
     if (!task)
-      task = schedule_.next(cx_.now_ms(), cx_.node->disk.doubted_since_us,
+      task = schedule_.next(cx_.now_ms(), cx_.node->disk.doubt.since_us(),
                             random_);
     if (task)
       session_.emplace(cx_, random_() | 1, std::move(*task));
@@ -351,16 +351,16 @@ private:
 
   /// Trusts this node's disk again once it lacks nothing.
   void resolve_doubt() {
-    const uint64_t since_us = cx_.node->disk.doubted_since_us;
+    const uint64_t since_us = cx_.node->disk.doubt.since_us();
     if (since_us == 0 || cx_.now_ms() < doubt_checked_ms_ + doubt_interval_ms)
       return;
     doubt_checked_ms_ = cx_.now_ms();
     // The epoch must include the member that raised the doubt.
     const auto& members = cx_.view->epoch().members;
     if (std::count_if(members.begin(), members.end(), core::votes) >= 2
-        && cx_.view->id().number >= cx_.node->disk.doubted_before_epoch
+        && cx_.view->id().number >= cx_.node->disk.doubt.required_epoch()
         && cx_.has_caught_up(since_us))
-      cx_.node->trust_disk();
+      cx_.node->disk.doubt.resolve(cx_.node->hooks.on_disk_whole);
   }
 
   repair_context cx_;

@@ -86,7 +86,8 @@ void purge_driver::tick(const core::liveness_view& liveness,
     return;
   // A node cannot vouch for data that it has lost, and reported times mean
   // nothing while a clock is wrong.
-  auto is_trusted = !node_->disk.lost && node_->cluster.clocks.agree();
+  auto is_trusted
+    = !node_->disk.doubt.is_raised() && node_->cluster.clocks.agree();
   if (!is_trusted && !paused_)
     prover_.restart();
   paused_ = !is_trusted;

@@ -148,7 +148,7 @@ void repair_session::send(core::side to, const transfer& x, replica_op op) {
   // The storage shard refuses to read a former slot, or a disk in doubt. Only
   // this node knows that it must mark such records for the receiver.
   auto skips_gate
-    = task.gives || (cx_.node->disk.lost && op.is<replica_read>());
+    = task.gives || (cx_.node->disk.doubt.is_raised() && op.is<replica_read>());
   replica_ops ops{caf::actor_cast<replica_asker_actor>(cx_.self), {}};
   ops.ops.push_back(std::move(op));
   ops.skips_gate = to == core::side::own && skips_gate;
@@ -172,8 +172,8 @@ void repair_session::take(replica_answers& in) {
       // checked the record against its purges, so a doubt here must not end.
       auto is_full = a.code == errc::disk_full;
       if (i->second.stale == core::side::peer)
-        is_full
-          = (is_full || a.code == errc::storage_failed) && !cx_.node->disk.lost;
+        is_full = (is_full || a.code == errc::storage_failed)
+                  && !cx_.node->disk.doubt.is_raised();
       close(i, a.kind == answer_kind::durable || unwanted, is_full);
     } else if (a.kind == answer_kind::record && !a.bytes.empty()) {
       write(i->second, a);

@@ -23,14 +23,15 @@ shard_metadata::shard_metadata(const shard_context& context,
   // Slots may have moved away while the node was down.
   watermarks.adopt(transaction, *context.view);
   // Without an identity on disk, the shard could assign a dot twice.
-  COVEY_CHECK(identity.start(transaction, *config.engine, node->disk.lost));
+  COVEY_CHECK(
+    identity.start(transaction, *config.engine, node->disk.doubt.is_raised()));
   fence_lost_promises();
   COVEY_CHECK(hints.load(session,
                          {config.shard, config.seed ^ 0x68696e7473,
                           config.hint_bytes, config.hint_age_ms},
                          node));
   node->disk.incarnations[config.shard] = identity.incarnation();
-  if (!identity.was_clean() || node->disk.lost)
+  if (!identity.was_clean() || node->disk.doubt.is_raised())
     ++node->worker.counters.incarnations;
   filter.load(transaction, identity.was_clean());
   usage.load(transaction, identity.was_clean());
@@ -59,7 +60,7 @@ void shard_metadata::renew_incarnation(const char* reason) {
 }
 
 void shard_metadata::fence_lost_promises() {
-  if (context_.node->disk.lost)
+  if (context_.node->disk.doubt.is_raised())
     promises.set_fence(context_.node->date_us());
 }
 

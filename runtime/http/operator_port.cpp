@@ -120,7 +120,7 @@ std::string operator_port::why_not_ready() {
     return "the node is shutting down";
   if (!node_)
     return why_waiting_;
-  if (node_->disk.lost)
+  if (node_->disk.doubt.is_raised())
     return "the node is missing data and refuses reads until it is repaired";
   if (node_->worker.total(&node_counters::disk_failing) != 0
       || node_->worker.total(&node_counters::raft_failing_workers) != 0)

@@ -42,8 +42,7 @@ void watch_disk(node_context& node, const std::string& directory,
   auto lost_path = directory + "/" + storage::lost_file;
   for (const auto& path : {doubt_path, lost_path})
     if (storage::file_exists(path)) {
-      node.disk.lost = true;
-      node.disk.doubted_since_us = node.wall_us();
+      node.disk.doubt.resume(node.wall_us());
       spdlog::error(
         "node: not serving reads until repair from the other replicas "
         "completes: {} marks the data directory as possibly incomplete",

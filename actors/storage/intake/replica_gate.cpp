@@ -78,7 +78,8 @@ void replica_gate::publish_epoch() const {
     return errc::deadline_expired;
   if (is_stale(op, *view, *ks))
     return errc::stale_epoch;
-  if (node->disk.lost && !disk_allows(node->disk, op, config.planted))
+  if (node->disk.doubt.is_raised()
+      && !disk_allows(node->disk, op, config.planted))
     return errc::disk_lost;
   if (op.key.size() > config.max_key_bytes)
     return errc::key_too_large;

@@ -37,7 +37,7 @@ CAF_TEST_FIXTURE_SCOPE(epoch_keeper_self_tests, fixture)
 
 CAF_TEST(who has lost a disk casts no vote) {
   connect(0);
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   give(0, {paxos_verb::prepare, second, ballot_of(0, 3), {}, {}});
   CAF_CHECK(!heard(0, paxos_verb::promised));
   CAF_CHECK_EQUAL(shard.saves, 0);
@@ -48,9 +48,9 @@ CAF_TEST(who has lost a disk casts no vote) {
 
 CAF_TEST(who may have forgotten a vote does not get it back for that epoch) {
   connect(0);
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   live_ms(50);
-  node->disk.lost = false;
+  node->disk.doubt.resolve();
   give(0, {paxos_verb::prepare, second, ballot_of(0, 3), {}, {}});
   CAF_CHECK(!heard(0, paxos_verb::promised));
   restart();
@@ -62,10 +62,10 @@ CAF_TEST(who may have forgotten a vote does not get it back for that epoch) {
 CAF_TEST(who has all again has the members come to another epoch) {
   connect(0);
   connect(2);
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   live_ms(2'000);
   CAF_CHECK(!heard(0, paxos_verb::prepare));
-  node->disk.lost = false;
+  node->disk.doubt.resolve();
   live_ms(2'000);
   CAF_CHECK(heard(0, paxos_verb::prepare).has_value());
   // Nobody can vote: the others may have forgotten as much.
@@ -121,7 +121,7 @@ CAF_TEST(who knows nobody but those of long ago has lost its disk) {
   list_many(other);
   give(0, word_of(other));
   CAF_CHECK_EQUAL(lost, 1);
-  CAF_CHECK(node->disk.lost.load());
+  CAF_CHECK(node->disk.doubt.is_raised());
   CAF_CHECK(!on_disk().has_value());
 }
 

@@ -136,7 +136,7 @@ CAF_TEST(an acceptor or proposer of an outdated instance fails a check) {
   CAF_CHECK(fails_check("proposer_->instance()", [this] {
     rounds.flush();
   }));
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   CAF_CHECK(fails_check("acceptor_.state().instance", [this] {
     rounds.review_vote();
   }));

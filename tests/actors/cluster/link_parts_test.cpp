@@ -78,7 +78,7 @@ CAF_TEST(a boot generation that only the peer knows reveals data loss) {
   CAF_CHECK(!handshake.detect_data_loss(in));
   in.set_known_run(node->previous_run + 1);
   CAF_CHECK(handshake.detect_data_loss(in));
-  CAF_CHECK(node->disk.lost.load());
+  CAF_CHECK(node->disk.doubt.is_raised());
 }
 
 CAF_TEST(an outdated boot generation counts once and asks for a restart) {
@@ -88,7 +88,7 @@ CAF_TEST(an outdated boot generation counts once and asks for a restart) {
   in.set_known_run(node->run + 1);
   CAF_CHECK(handshake.detect_data_loss(in));
   CAF_CHECK(!handshake.detect_data_loss(in));
-  CAF_CHECK(node->disk.lost.load());
+  CAF_CHECK(node->disk.doubt.is_raised());
   wire::PeerWelcome refusal;
   refusal.set_code(static_cast<uint32_t>(errc::wrong_cluster));
   refusal.set_member_high(in.member_high());

@@ -218,7 +218,7 @@ CAF_TEST(a refusal that tells of a later run shows that the disk is lost) {
   in.set_known_run(25);
   for (int i = 0; i < 2; ++i) {
     send_as(remote.handle, aut, in);
-    CAF_CHECK(node->disk.lost);
+    CAF_CHECK(node->disk.doubt.is_raised());
     live_ms(2100);
     in.set_session(portal.hellos.back().session());
   }

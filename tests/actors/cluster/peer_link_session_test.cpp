@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.peer_link_session
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/core/cluster/gossip/run.hpp"
 #include "covey/tests/actors/cluster/link_fixture.hpp"
 
@@ -237,21 +238,21 @@ CAF_TEST(one peer stops our reads and only most of them give up our disk) {
   in.set_known_written(100);
   in.set_known_written_run(10);
   greet(in);
-  CAF_CHECK(!node->disk.lost);
+  CAF_CHECK(!node->disk.doubt.is_raised());
   // What we have written in this run is no news.
   in.set_known_written(200);
   in.set_known_written_run(node->run);
   greet(in);
-  CAF_CHECK(!node->disk.lost);
+  CAF_CHECK(!node->disk.doubt.is_raised());
   in.set_known_written_run(10);
   greet(in);
-  CAF_CHECK(node->disk.lost);
+  CAF_CHECK(node->disk.doubt.is_raised());
   CAF_CHECK_EQUAL(shard.renewals, 1);
   CAF_CHECK(doubt.find("200 writes") != std::string::npos);
   // It alone may say so as often as it likes.
   greet(in);
   CAF_CHECK_EQUAL(loss, "");
-  node->doubt_disk(2, "the other one");
+  doubt_disk(*node, 2, "the other one");
   CAF_CHECK_EQUAL(loss, "the other one");
 }
 

@@ -113,7 +113,7 @@ CAF_TEST(a full disk still executes a DEL) {
 }
 
 CAF_TEST(a replica whose disk is in doubt forwards its writes) {
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   submit(at(increment(), core::consistency_level::one));
   auto peer = busy_peer();
   CAF_CHECK(take(peer).is<replica_forward>());
@@ -127,7 +127,7 @@ CAF_TEST(a write is forwarded if the doubt arises before the shard has it) {
 }
 
 CAF_TEST(a disk in doubt takes no write when it is the only replica left) {
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   down(1);
   down(2);
   submit(at(increment(), core::consistency_level::one));

@@ -3,6 +3,7 @@
 #define CAF_SUITE consensus.workers
 
 #include "covey/actors/linearizable/partition_store.hpp"
+#include "covey/actors/node/doubt_state.hpp"
 #include "covey/actors/node/partition_signals.hpp"
 #include "covey/core/linearizable/frame_routing.hpp"
 #include "covey/core/linearizable/replica_budget.hpp"
@@ -127,17 +128,17 @@ CAF_TEST(a host retains less while another host uses the limit) {
 
 CAF_TEST(a permit to vote ends with a new doubt or voter ID) {
   voting_permit permit;
-  std::atomic<uint64_t> doubts{0};
-  CAF_CHECK(!permit.allows(0, doubts));
+  doubt_state doubt;
+  CAF_CHECK(!permit.allows(0, doubt));
   permit.grant(0, 0);
-  CAF_CHECK(permit.allows(0, doubts));
-  ++doubts;
-  CAF_CHECK(!permit.allows(0, doubts));
+  CAF_CHECK(permit.allows(0, doubt));
+  doubt.raise(std::nullopt, 1);
+  CAF_CHECK(!permit.allows(0, doubt));
   permit.grant(9, 1);
-  CAF_CHECK(!permit.allows(0, doubts));
-  CAF_CHECK(permit.allows(9, doubts));
+  CAF_CHECK(!permit.allows(0, doubt));
+  CAF_CHECK(permit.allows(9, doubt));
   permit.revoke();
-  CAF_CHECK(!permit.allows(9, doubts));
+  CAF_CHECK(!permit.allows(9, doubt));
 }
 
 CAF_TEST(a node is configured only when all hosts are for the same epoch) {

@@ -154,7 +154,7 @@ CAF_TEST(nothing is believed of a peer whose cluster began otherwise) {
             != std::string::npos);
   CAF_CHECK(remote.welcomes[0].epoch().empty());
   CAF_CHECK_EQUAL(node->cluster.epochs_missed, 0u);
-  CAF_CHECK(!node->disk.lost);
+  CAF_CHECK(!node->disk.doubt.is_raised());
 }
 
 CAF_TEST(a new epoch is told to those that hold a view and to later children) {

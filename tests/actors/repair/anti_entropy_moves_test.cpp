@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.anti_entropy_moves
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/tests/actors/repair/exchange_fixture.hpp"
 
@@ -307,9 +308,9 @@ CAF_TEST(a disk in doubt is compared while it gets slots) {
   keep_two_members();
   start();
   join();
-  nodes[1].context->doubt_disk(std::nullopt, "it was restored");
+  doubt_disk(*nodes[1].context, std::nullopt, "it was restored");
   run_ms(600'000);
-  CAF_CHECK(!nodes[1].context->disk.lost);
+  CAF_CHECK(!nodes[1].context->disk.doubt.is_raised());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -132,12 +132,14 @@ CAF_TEST(a member that was never heard holds up all watermarks) {
 
 CAF_TEST(owners that are not compared
          and those with a lost disk prove nothing) {
-  nodes[0].context->disk.lost = true;
+  // Repair cannot resolve a doubt that waits for a later epoch.
+  nodes[0].context->disk.doubt.require_epoch(UINT64_MAX);
+  nodes[0].context->disk.doubt.resume(nodes[0].context->wall_us());
   start();
   run_told(40'000);
   CAF_CHECK(nodes[0].shard->watermarks.empty());
   CAF_CHECK(!nodes[1].shard->watermarks.empty());
-  nodes[0].context->disk.lost = false;
+  nodes[0].context->disk.doubt.resolve();
   disconnect();
   run_told(40'000);
   CAF_CHECK(nodes[0].shard->watermarks.empty());

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.anti_entropy
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/core/leaderless/repair/purge.hpp"
 #include "covey/tests/actors/repair/exchange_fixture.hpp"
 
@@ -61,7 +62,7 @@ CAF_TEST(a node in doubt about its disk compares at once) {
   // Whichever of the two begins what is due.
   for (size_t m = 0; m < 2; ++m) {
     CAF_CHECK_EQUAL(asks(m), 0u);
-    nodes[m].context->doubt_disk(std::nullopt, "it was restored");
+    doubt_disk(*nodes[m].context, std::nullopt, "it was restored");
     run_ms(2 * config.retry_ms);
     CAF_CHECK(asks(m) > 0);
     CAF_CHECK(nodes[m].context->statistics.peers[1 - m].compared_us > 0);
@@ -73,7 +74,7 @@ CAF_TEST(a node in doubt marks the records that it sends) {
   auto& n = nodes[0];
   n.records.put("k", fresh(1));
   start();
-  n.context->doubt_disk(std::nullopt, "it was restored");
+  doubt_disk(*n.context, std::nullopt, "it was restored");
   for (int i = 0; i < 1'000 && n.shard->ops.empty(); ++i)
     run_ms(50);
   CAF_REQUIRE(!n.shard->ops.empty());

@@ -157,7 +157,7 @@ CAF_TEST(it tells since when hints have waited) {
 }
 
 CAF_TEST(hints from a disk in doubt are marked for the receiver) {
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   keep_hints(1);
   member_up();
   CAF_CHECK_EQUAL(link.ops.at(0).as<replica_write>().watermark_ms,

@@ -87,7 +87,7 @@ CAF_TEST(what belongs here is admitted) {
 }
 
 CAF_TEST(the repair of this node may read a disk in doubt) {
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   CAF_CHECK_EQUAL(verdict(read()), errc::disk_lost);
   replica_ops message{{}, {read()}, true};
   answer_groups ready;
@@ -258,7 +258,7 @@ CAF_TEST(a scan needs slots in order and may start without a key) {
 
 CAF_TEST(a disk in doubt only stores what others send) {
   using verb = replica_verb;
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   for (auto x : {verb::read, verb::prepare, verb::accept, verb::put, verb::edit,
                  verb::restore, verb::hint})
     CAF_CHECK_EQUAL(verdict(operation(x, key, "bytes")), errc::disk_lost);

@@ -138,9 +138,9 @@ CAF_TEST(a cleanly stopped disk that is in doubt gets a new incarnation) {
   auto before = incarnation();
   CAF_REQUIRE(drain());
   crash();
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   start();
-  node->disk.lost = false;
+  node->disk.doubt.resolve();
   CAF_CHECK_NOT_EQUAL(dot_of_put("k").inc, before);
 }
 

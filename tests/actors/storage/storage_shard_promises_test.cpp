@@ -100,9 +100,9 @@ CAF_TEST(an executor without ballots keeps its turn for the time of a lease) {
 }
 
 CAF_TEST(ballots from before a doubt has ended stay fenced) {
-  node->disk.lost = true;
+  node->disk.doubt.resume(node->wall_us());
   wait_ms(100);
-  node->disk.lost = false;
+  node->disk.doubt.resolve();
   auto fence = now_us;
   wait_ms(100);
   for (auto verb : {replica_verb::prepare, replica_verb::accept}) {

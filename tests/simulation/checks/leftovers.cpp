@@ -51,7 +51,7 @@ const char* garbage_in_row(storage::table_id table, std::string_view key,
 } // namespace
 
 std::string find_damage(const node_context& node) {
-  if (node.disk.lost)
+  if (node.disk.doubt.is_raised())
     return "is still in doubt";
   for (const auto& x : node.cluster.partition_hosts.replicas())
     if (!x.has_copy || x.is_reconfiguring || x.voters.size() != x.voter_count)

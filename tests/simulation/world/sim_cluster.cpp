@@ -115,8 +115,8 @@ void sim_cluster::start(host n) {
     return machine_us(n);
   };
   node.context->log = log_of(n);
-  node.context->disk.lost = node.lost;
-  node.context->disk.doubted_since_us = node.lost ? wall_us(n) : 0;
+  if (node.lost)
+    node.context->disk.doubt.resume(wall_us(n));
   node.context->previous_run = node.previous_run;
   // What the disk remembers: a new one that there was none before.
   auto& runs = node.runs;

@@ -1,0 +1,102 @@
+// Whether this node's disk is suspected of having lost data, and by whom.
+
+#pragma once
+
+#include "covey/core/cluster/ring/epoch.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+
+namespace covey {
+
+/// A disk is either trusted or in doubt. A doubt is raised on evidence that the
+/// disk lacks data that it once held, and is resolved by anti-entropy repair.
+/// `disk_trust.hpp` says what the node may do in between. A *witness* is a
+/// member that has seen a later state of this node than the disk holds.
+///
+/// Any thread may call any method. Readers take no lock, so two reads can fall
+/// on different sides of a transition. The transitions (`resume`, `raise` and
+/// `resolve`) exclude each other, and check these invariants:
+///
+/// 1. A disk has a start time of its doubt exactly if it is in doubt. Without
+///    that time, repair would never resolve the doubt.
+/// 2. A trusted disk has no witnesses. They would otherwise count towards the
+///    majority that confirms a later doubt.
+class doubt_state {
+public:
+  /// Records a transition on disk, or is empty. It runs under the lock, so that
+  /// transitions are recorded in order, and must not start another transition.
+  using recorder = std::function<void()>;
+
+  /// Whether the disk is in doubt.
+  bool is_raised() const {
+    return lost_;
+  }
+  /// How often `raise` has put a trusted disk in doubt in this process. A
+  /// caller that also needs `is_raised` must read this count first.
+  uint64_t times_raised() const {
+    return doubts_;
+  }
+  /// When the present doubt began, in microseconds of `node_context::wall_us`.
+  /// 0 while the disk is trusted.
+  uint64_t since_us() const {
+    return since_us_;
+  }
+  /// The number of the epoch that repair must use before it resolves the doubt.
+  uint64_t required_epoch() const {
+    return required_epoch_;
+  }
+  bool has_witness(core::member_index member) const {
+    return witnesses_[member];
+  }
+  /// Whether a majority of the voters other than `self` are witnesses. One
+  /// witness may be wrong, so the node keeps its data until this is true.
+  bool is_confirmed(const core::epoch& current, core::member_index self) const;
+
+  /// Continues a doubt that an earlier process recorded, without counting it in
+  /// `times_raised`. The runtime calls this before the actors start.
+  void resume(uint64_t now_us);
+  /// Adds `witness`, if there is one, and returns whether that witness is new.
+  /// If the disk was trusted, puts the disk in doubt and then calls `record`.
+  bool raise(std::optional<core::member_index> witness, uint64_t now_us,
+             const recorder& record = {});
+  /// Trusts the disk again, and then calls `record`. The disk must hold all
+  /// that the other replicas held at `since_us`.
+  void resolve(const recorder& record = {});
+
+  /// Must precede `raise` if the evidence comes from a member of a later epoch,
+  /// because repair has to include that member.
+  void require_epoch(uint64_t number) {
+    required_epoch_ = number;
+  }
+  /// Called when a new member reuses the index. The doubt itself remains.
+  void forget_witness(core::member_index member) {
+    witnesses_[member] = false;
+  }
+
+private:
+  /// Requires the lock.
+  void check_invariants() const;
+
+  /// Written by: the transitions. Peer links, the supervisor and the epoch
+  /// keeper raise a doubt, and anti-entropy repair resolves it.
+  /// `lost_` is set before `doubts_` rises. A partition host that saw the new
+  /// count with a trusted disk could keep a voter ID that it must replace.
+  std::atomic<bool> lost_{false};
+  std::atomic<uint64_t> doubts_{0};
+  std::atomic<uint64_t> since_us_{0};
+  /// Written by: the supervisor, before it raises the doubt. Repair reads
+  /// `since_us_` first, and so never pairs a new doubt with an old epoch.
+  std::atomic<uint64_t> required_epoch_{0};
+  std::mutex transition_mutex_;
+  /// By member.
+  /// Written by: the transitions, and the supervisor. The supervisor only
+  /// clears entries, which breaks no invariant and so needs no lock.
+  std::array<std::atomic<bool>, core::max_members> witnesses_{};
+};
+
+} // namespace covey
