@@ -21,29 +21,59 @@
 
 namespace covey {
 
+/// What this node knows of one member. Besides the writers named below, the
+/// supervisor resets fields with `forget`, before it publishes the view in
+/// which a new member has the index.
 struct peer_state {
   /// A session with the peer is open.
+  /// Written by: the peer's link.
   std::atomic<bool> up{false};
+  /// The round-trip time to the peer, as measured by pings.
+  /// Written by: the peer's link.
   std::atomic<uint32_t> round_trip_us{0};
   /// The lowest of the recent round trips, which leaves out queues and pauses.
+  /// Written by: the peer's link.
   std::atomic<uint32_t> distance_us{0};
   /// Rises whenever a large transfer to or from the peer advances.
+  /// Written by: the peer's link and its lanes, on any worker.
   std::atomic<uint32_t> transfer_progress{0};
   /// The link needs no tick before this time on the actor system's clock.
+  /// Written by: the peer's link, with relaxed ordering. No other state is
+  /// published through this field.
   std::atomic<uint64_t> tick_due_ms{0};
   /// The peer's newest known boot generation.
+  /// Written by: the runtime at start-up, and then the peer's link in each
+  /// handshake.
+  /// The link refuses a process of the peer with an earlier generation.
   std::atomic<uint64_t> run{0};
-  /// Its highest core::member_row::written, and the generation that sent it.
+  /// The peer's highest core::member_row::written, and the boot generation that
+  /// reported that count. The handshake returns both to the peer, which detects
+  /// from them that its disk is an old copy.
+  /// Written by: the runtime at start-up, and then the gossiper.
+  /// `written_run` is written first and must be read last. A new count paired
+  /// with an earlier generation would put an intact disk in doubt.
   std::atomic<uint64_t> written{0};
   std::atomic<uint64_t> written_run{0};
-  // From gossip (core::member_row). `carriers_ms` and `told` are also set for
-  // this node.
+  /// As core::member_row::carriers_ms: the time of the member's oldest hint or
+  /// former slot, either of which can bring an old record back.
+  /// Written by: the gossiper, also for this node.
+  /// Purging relies on this time. The value must be 0 while the member has not
+  /// adopted the gossiper's epoch, and so cannot know its former slots.
   std::atomic<uint64_t> carriers_ms{0};
+  /// The peer's core::health, as a number.
+  /// Written by: the gossiper.
   std::atomic<uint8_t> health{0};
+  /// The newest epoch format that the peer reports. 0: not known.
+  /// Written by: the runtime at start-up, and then the gossiper.
   std::atomic<uint32_t> epoch_format{0};
+  /// The load that the member last reported.
+  /// Written by: the gossiper for a peer, and the autoscaler for this node.
   shared_load told;
+  /// The port that the peer announces to Redis clients.
+  /// Written by: the gossiper.
   std::atomic<uint16_t> redis_port{0};
   /// Null: the member's own address. Use std::atomic_load and atomic_store.
+  /// Written by: the gossiper.
   std::shared_ptr<const std::string> redis_host;
 
   bool supports(core::feature wanted) const {
@@ -71,21 +101,36 @@ struct move_signals {
   explicit move_signals(uint32_t shards) : adopted(shards) {}
 
   /// By shard: the number of the epoch that its replica uses.
+  /// Written by: each storage shard, after it has switched to that epoch.
+  /// Rebalancing and purging take the minimum as proof that no shard of this
+  /// node still uses an earlier epoch.
   std::vector<std::atomic<uint64_t>> adopted;
   /// The number of the epoch for whose change this node has copied all slots.
+  /// Written by: the slot mover, after the copies are verified and, on a
+  /// leaving node, all hints are replayed. The change may finish from then on.
   std::atomic<uint64_t> copied{0};
   /// As core::move_state::configured.
+  /// Written by: any partition host, once `partition_signals::note_configured`
+  /// says that the replicas of all hosts have that epoch's configuration.
   std::atomic<uint64_t> configured{0};
   /// Since when this node has held slots that it no longer replicates, in
   /// milliseconds since 1970. Old records may come from them. 0: it holds none.
+  /// Written by: the slot mover, which replaces 0 whenever it adopts a view,
+  /// and writes 0 only when it has no former slot left.
+  /// The initial value 1 holds purging back until the mover has searched.
   std::atomic<uint64_t> left_over_since_ms{1};
   /// The rate set by an operator. 0: the configured rate.
+  /// Written by: the admin actor.
   std::atomic<uint32_t> set_mb_per_s{0};
   /// Bytes copied from and to this node.
+  /// Written by: the slot mover and the storage shards, which only add to it.
   std::atomic<uint64_t> carried{0};
-  /// Reported to members that copy from this node: whether it has client load,
-  /// and how often request latency has risen.
+  /// Whether this node has client load. Members that copy from this node
+  /// receive this field and `slowed`, and adjust their rate.
+  /// Written by: the slot mover.
   std::atomic<bool> asked{false};
+  /// How often request latency has risen during rebalancing.
+  /// Written by: the `latency_publisher` of each worker.
   std::atomic<uint32_t> slowed{0};
 };
 
@@ -100,17 +145,27 @@ struct cluster_signals {
   /// By member.
   std::vector<peer_state> peers;
   /// Some peer has accepted a session with this process.
+  /// Written by: every peer link. The flag is never cleared.
   std::atomic<bool> was_linked{false};
   move_signals moves;
   caller_directory callers{std::make_shared<const core::access_policy>()};
   /// Only for comparison: tells without a lock whether a view is the newest.
+  /// Written by: the supervisor, as the last step of
+  /// `node_context::replace_view`. A thread that sees the new address therefore
+  /// also finds the new view and its access policy.
   std::atomic<const void*> newest_view{nullptr};
   /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
+  /// Written by: coordinators, storage shards, cache hosts, peer links and the
+  /// supervisor.
   std::atomic<uint64_t> epochs_missed{0};
   /// The number of the latest epoch that this node has stored, or may have
-  /// voted for. It is set before the vote is sent.
+  /// voted for.
+  /// Written by: the epoch keeper, before it saves or sends a vote.
+  /// This node confirms no cache lease on an earlier epoch. With the initial
+  /// value it confirms none, until the keeper has loaded its stored vote.
   std::atomic<uint64_t> voted_epoch{UINT64_MAX};
   /// The newest context format that all members are known to read.
+  /// Written by: the runtime at start-up, and then the coordinators.
   std::atomic<uint32_t> token_format{0};
   partition_signals partition_hosts;
   keyspace_meters meters;
@@ -141,8 +196,11 @@ struct cluster_signals {
   }
 
 private:
+  /// Written by: the autoscaler.
   std::shared_ptr<const scaling_report> scaling_
     = std::make_shared<const scaling_report>();
+  /// Written by: the runtime at start-up, and then the epoch keeper, after it
+  /// has stored an epoch and before it passes that epoch on.
   std::shared_ptr<const core::epoch_history> history_
     = std::make_shared<const core::epoch_history>();
 };

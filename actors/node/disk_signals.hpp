@@ -18,10 +18,16 @@ struct hint_report;
 
 /// The hints that all shards store for one member.
 struct kept_hints {
+  /// The number of hints, and their size.
+  /// Written by: every storage shard, which adds its committed changes. The
+  /// supervisor resets all fields when a new member reuses the index.
+  /// A count of 0 proves that there are no hints only after every shard has set
+  /// its entry of `disk_signals::oldest_hint_ms`.
   std::atomic<uint64_t> rows{0};
   std::atomic<uint64_t> bytes{0};
   /// No hint is older than this time, in milliseconds of `wall_us`. 0: there
   /// are no hints, or the shards have not reported yet.
+  /// Written by: the hint store.
   std::atomic<uint64_t> since_ms{0};
 };
 
@@ -32,26 +38,42 @@ struct disk_signals {
   }
 
   /// This node refuses writes; other replicas may accept them.
+  /// Written by: every storage shard; the latest write wins.
   std::atomic<bool> full{false};
   /// As storage::engine::disk_room.
+  /// Written by: every storage shard; the latest write wins.
   std::atomic<uint64_t> room{UINT64_MAX};
   /// Durable commits of all shards.
+  /// Written by: the runtime at start-up, and then the flusher, after a sync.
+  /// Peers remember this count. If it included a commit that a crash can lose,
+  /// they would put the disk in doubt after the restart.
   std::atomic<uint64_t> written{0};
   /// This node is receiving writes that it missed.
+  /// Written by: the gossiper.
   std::atomic<bool> catching_up{false};
   /// By member.
   std::vector<kept_hints> hints;
   /// Slots in which a member has missed writes for which no hint exists.
+  /// Written by: every storage shard, which adds its committed changes.
   std::atomic<uint64_t> repair_marks{0};
-  // By shard.
+  /// By shard: the writer ID in new dots, which the handshake reports to peers.
+  /// Written by: each storage shard, at its start and when it draws a new ID.
   std::vector<std::atomic<uint64_t>> incarnations;
-  /// Time of the oldest commit that is not durable yet; 0 if there is none.
+  /// By shard: the time of the oldest commit that is not durable yet; 0 if
+  /// there is none.
+  /// Written by: each storage shard.
   std::vector<std::atomic<uint64_t>> unflushed_since_us;
-  /// When the oldest hint was stored, or when the shard last had none, in
-  /// milliseconds since 1970. 0 until reported; survives a crash of the shard.
+  /// By shard: when the oldest hint was stored, or when the shard last had
+  /// none, in milliseconds since 1970. 0 until reported; survives a crash of
+  /// the shard.
+  /// Written by: each storage shard, only after the removal of older hints is
+  /// durable. A crash could otherwise bring back a hint with a value whose
+  /// tombstone has been purged.
   std::vector<std::atomic<uint64_t>> oldest_hint_ms;
-  /// The slots that have hints; null until reported. Use std::atomic_load and
-  /// std::atomic_store.
+  /// By shard: the slots that have hints; null until reported. Use
+  /// std::atomic_load and std::atomic_store.
+  /// Written by: each storage shard, directly after `oldest_hint_ms` and under
+  /// the same rule.
   std::vector<std::shared_ptr<const core::hint_report>> hint_reports;
   /// Whether the disk may lack data that it once held.
   doubt_state doubt;

@@ -40,6 +40,10 @@ public:
 private:
   static constexpr uint64_t revoked = UINT64_MAX;
 
+  /// The voter ID and the number of doubts for which voting is allowed.
+  /// Written by: the partition host of worker 0, after the voter ID is durable.
+  /// `voter_` is written first and read last, so that no host pairs a new
+  /// number of doubts with an old voter ID.
   std::atomic<uint64_t> voter_{0};
   std::atomic<uint64_t> doubts_{revoked};
 };
@@ -67,16 +71,25 @@ public:
   const std::shared_ptr<change_queue> changes;
   const std::shared_ptr<operation_queue> large_queue;
   /// The sequence of the last batch sent to any partition.
+  /// Written by: every partition host. The first host to start chooses the
+  /// initial value, and all hosts then only increment it, so that no two
+  /// batches of a process have the same sequence.
   std::atomic<uint64_t> last_batch{0};
-  /// Of the partitions that this node leads.
+  /// The obstacles of the partitions that this node leads.
+  /// Written by: the partition host of worker 0.
   guarded<split_obstacle_map> split_obstacles;
-  /// Of this node's balancer.
+  /// The latest status of this node's balancer.
+  /// Written by: the balancer.
   guarded<wire::BalanceStatus> balance;
 
 private:
   struct host {
     /// Use std::atomic_load and atomic_store.
+    /// Written by: this worker's partition host.
     std::shared_ptr<const std::vector<replica_report>> replicas;
+    /// The number of the epoch whose configuration the host's replicas have.
+    /// Written by: this worker's partition host, before it reads the entries of
+    /// the others, so that the last host to finish sees that all have finished.
     std::atomic<uint64_t> configured{0};
   };
 
