@@ -2,13 +2,13 @@
 
 #pragma once
 
+#include "covey/actors/node/guarded.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
-#include <array>
 #include <atomic>
+#include <bitset>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 
 namespace covey {
@@ -18,9 +18,10 @@ namespace covey {
 /// `disk_trust.hpp` says what the node may do in between. A *witness* is a
 /// member that has seen a later state of this node than the disk holds.
 ///
-/// Any thread may call any method. Readers take no lock, so two reads can fall
-/// on different sides of a transition. The transitions (`resume`, `raise` and
-/// `resolve`) exclude each other, and check these invariants:
+/// Any thread may call any method. The transitions (`resume`, `raise` and
+/// `resolve`) and the methods that use the witnesses take a lock. The other
+/// readers do not, so two reads can fall on different sides of a transition.
+/// Each transition checks these invariants:
 ///
 /// 1. A disk has a start time of its doubt exactly if it is in doubt. Without
 ///    that time, repair would never resolve the doubt.
@@ -29,7 +30,7 @@ namespace covey {
 class doubt_state {
 public:
   /// Records a transition on disk, or is empty. It runs under the lock, so that
-  /// transitions are recorded in order, and must not start another transition.
+  /// transitions are recorded in order, and must not take that lock again.
   using recorder = std::function<void()>;
 
   /// Whether the disk is in doubt.
@@ -51,7 +52,7 @@ public:
     return required_epoch_;
   }
   bool has_witness(core::member_index member) const {
-    return witnesses_[member];
+    return witnesses_.lock()->test(member);
   }
   /// Whether a majority of the voters other than `self` are witnesses. One
   /// witness may be wrong, so the node keeps its data until this is true.
@@ -75,12 +76,14 @@ public:
   }
   /// Called when a new member reuses the index. The doubt itself remains.
   void forget_witness(core::member_index member) {
-    witnesses_[member] = false;
+    witnesses_.lock()->reset(member);
   }
 
 private:
-  /// Requires the lock.
-  void check_invariants() const;
+  /// By member.
+  using witness_set = std::bitset<core::max_members>;
+
+  void check_invariants(const witness_set& witnesses) const;
 
   /// Written by: the transitions. Peer links, the supervisor and the epoch
   /// keeper raise a doubt, and anti-entropy repair resolves it.
@@ -92,11 +95,9 @@ private:
   /// Written by: the supervisor, before it raises the doubt. Repair reads
   /// `since_us_` first, and so never pairs a new doubt with an old epoch.
   std::atomic<uint64_t> required_epoch_{0};
-  std::mutex transition_mutex_;
-  /// By member.
-  /// Written by: the transitions, and the supervisor. The supervisor only
-  /// clears entries, which breaks no invariant and so needs no lock.
-  std::array<std::atomic<bool>, core::max_members> witnesses_{};
+  /// Each transition holds the lock of this field from its start to its end.
+  /// Written by: the transitions, and the supervisor with `forget_witness`.
+  mutable guarded<witness_set> witnesses_;
 };
 
 } // namespace covey
