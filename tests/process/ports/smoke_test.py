@@ -18,7 +18,7 @@ POLICIES = *STORED_POLICIES, "cache"
 DATABASES = {policy: 16 + i for i, policy in enumerate(POLICIES)}
 TABLE = "Orders"
 # A SET without options has a fast path, so the tests send both forms.
-SET_OPTIONS = {"SET": [], "SET-EX": ["EX", "3600"]}
+SET_OPTIONS: dict[str, list[str]] = {"SET": [], "SET-EX": ["EX", "3600"]}
 # A request waits for an election or a busy machine instead of failing.
 SETTINGS: dict[str, Any] = {"limits.default-timeout-ms": 20_000}
 
