@@ -124,7 +124,7 @@ string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/"
   "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
-  "client/(archive|backup|command|description|dynamodb|import|migration)/" "messages/ini/"
+  "client/(archive|backup|command|common|description|dynamodb|import|migration)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/|.*_reference)"
   "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning|wiring)")
@@ -309,9 +309,17 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
     target_link_libraries(coveyd PRIVATE ${MIMALLOC})
   endif()
 
-  file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp
+  file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp client/common/*.cpp
        client/description/*.cpp client/import/*.cpp client/migration/*.cpp)
-  list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
+  # These subcommands use client/archive, so they belong to covey_archive below.
+  set(archive_commands command_backup.cpp command_restore.cpp command_verify.cpp)
+  list(TRANSFORM archive_commands PREPEND ${PROJECT_SOURCE_DIR}/client/command/)
+  list(REMOVE_ITEM sources ${archive_commands} ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
+  # The sources that use CLI11 come first, so that only one unit compiles its templates.
+  set(parsers ${sources})
+  list(FILTER parsers INCLUDE REGEX "/(option[^/]*|cluster_options|command_words)\\.cpp$")
+  list(PREPEND sources ${parsers})
+  list(REMOVE_DUPLICATES sources)
   covey_library(command ${sources}
                 LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>
                       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ZLIB::ZLIB)
@@ -321,7 +329,8 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
                 LINKS covey_command covey_dynamodb nlohmann_json::nlohmann_json)
   # Likewise, and only this program needs libcurl.
   file(GLOB sources CONFIGURE_DEPENDS client/archive/*.cpp)
-  covey_library(archive ${sources} LINKS covey_command covey_dynamodb CURL::libcurl pugixml::pugixml)
+  covey_library(archive ${sources} ${archive_commands}
+                LINKS covey_command covey_dynamodb CURL::libcurl pugixml::pugixml)
   add_executable(covey client/command/main.cpp)
   target_link_libraries(covey PRIVATE covey_archive covey_command covey_table_import covey_options)
 endif()

@@ -4,7 +4,7 @@
 
 #include "covey/bench/executor.hpp"
 #include "covey/bench/workload.hpp"
-#include "covey/client/command/cluster_options.hpp"
+#include "covey/client/common/cluster_options.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "covey/bench/report.hpp"
 
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 
 #include "covey/client/archive/backup_location.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/warnings.hpp"
 
 namespace covey::client {
 

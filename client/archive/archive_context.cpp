@@ -1,7 +1,7 @@
 #include "covey/client/archive/archive_context.hpp"
 
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 

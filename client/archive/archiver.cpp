@@ -5,7 +5,7 @@
 #include "covey/client/archive/keyspace_archiver.hpp"
 #include "covey/client/archive/point_merging.hpp"
 #include "covey/client/archive/table_jobs.hpp"
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/client/description/saved_description.hpp"
 
 #include <algorithm>

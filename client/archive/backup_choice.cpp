@@ -1,7 +1,7 @@
 #include "covey/client/archive/backup_choice.hpp"
 
 #include "covey/client/archive/point_series.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/client/import/importer.hpp"
 
 #include <algorithm>

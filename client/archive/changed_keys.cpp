@@ -1,6 +1,6 @@
 #include "covey/client/archive/changed_keys.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/client/feed/feed_follower.hpp"
 
 #include <algorithm>

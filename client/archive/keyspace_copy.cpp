@@ -2,8 +2,8 @@
 
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>

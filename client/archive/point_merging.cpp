@@ -1,7 +1,7 @@
 #include "covey/client/archive/point_merging.hpp"
 
 #include "covey/client/backup/chain_reader.hpp"
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "covey/client/archive/point_series.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/core/base/parsing.hpp"
 #include "covey/messages/network/password.hpp"
 

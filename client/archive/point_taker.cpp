@@ -1,12 +1,12 @@
 #include "covey/client/archive/point_taker.hpp"
 
 #include "covey/client/archive/changed_keys.hpp"
-#include "covey/client/backup/retries.hpp"
-#include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/command/warnings.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/retries.hpp"
+#include "covey/client/common/table.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/core/base/hash.hpp"
 
 namespace covey::client {

@@ -1,8 +1,8 @@
 #include "covey/client/archive/restore_target.hpp"
 
-#include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/scanner.hpp"
 

@@ -1,7 +1,7 @@
 #include "covey/client/archive/s3_client.hpp"
 
 #include "covey/client/archive/s3_credentials.hpp"
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"

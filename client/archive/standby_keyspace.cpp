@@ -3,8 +3,8 @@
 #include "covey/client/archive/keyspace_copy.hpp"
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/base/parsing.hpp"
 

@@ -1,7 +1,7 @@
 #include "covey/client/archive/table_jobs.hpp"
 
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 
 namespace covey::client {

@@ -1,6 +1,6 @@
 #include "covey/client/backup/manifest.hpp"
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"

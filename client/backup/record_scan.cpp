@@ -1,7 +1,7 @@
 #include "covey/client/backup/record_scan.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>

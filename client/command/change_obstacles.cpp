@@ -1,6 +1,6 @@
 #include "covey/client/command/change_obstacles.hpp"
 
-#include "covey/client/command/ask_members.hpp"
+#include "covey/client/common/ask_members.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>

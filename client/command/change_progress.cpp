@@ -1,6 +1,6 @@
 #include "covey/client/command/change_progress.hpp"
 
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/table.hpp"
 
 #include <algorithm>
 #include <set>

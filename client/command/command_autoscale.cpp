@@ -1,12 +1,12 @@
 // covey autoscale: whether there are enough nodes, and who sees to it.
 
-#include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
 #include "covey/client/command/watch_lines.hpp"
 #include "covey/client/command/worker_summary.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/ask_members.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"

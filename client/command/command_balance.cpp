@@ -1,11 +1,11 @@
 // covey balance: what each partition costs, and where it is going.
 
-#include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/command/warnings.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/ask_members.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/core/cluster/changes/partition_planner.hpp"
 #include "covey/messages/status/partition_health.hpp"
 

@@ -2,9 +2,9 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/cursor_file.hpp"
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/core/base/text.hpp"
 #include "covey/feed.hpp"
 

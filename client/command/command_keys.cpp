@@ -1,8 +1,8 @@
 // covey keys and count: what is in a keyspace, without the values.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/scanner.hpp"
 
 #include <cstdio>

@@ -2,11 +2,11 @@
 
 #include "covey/client/command/change_waiting.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/split_waiting.hpp"
-#include "covey/client/command/warnings.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 #include <cstdio>

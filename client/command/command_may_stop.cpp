@@ -2,10 +2,10 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/partition_survey.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/stop_rules.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/connection/address.hpp"
-#include "covey/client/import/json_lines.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>

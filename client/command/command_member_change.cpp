@@ -3,10 +3,10 @@
 
 #include "covey/client/command/change_waiting.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/command/warnings.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
+#include "covey/client/common/warnings.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -6,9 +6,9 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/partition_survey.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/messages/status/member_words.hpp"
 
 #include <algorithm>

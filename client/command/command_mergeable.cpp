@@ -1,9 +1,9 @@
 // covey counter, map, set-add, set-remove, set-members, expire and persist.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/value_output.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <cstdio>
 

@@ -1,9 +1,9 @@
 // covey moves: what each member has copied, and the rate at which it does.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 
 #include <algorithm>
 #include <cstdio>

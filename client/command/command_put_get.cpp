@@ -2,9 +2,9 @@
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/value_output.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/core/base/base64.hpp"
 
 #include <cerrno>

@@ -1,8 +1,8 @@
 // covey repair: makes replicas equal now, and tells how far it is.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <chrono>
 #include <cstdio>

@@ -1,16 +1,16 @@
 // covey status and ring: tables for people, JSON for programs.
 
-#include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/change_obstacles.hpp"
 #include "covey/client/command/change_progress.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
-#include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/partition_survey.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
 #include "covey/client/command/worker_summary.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/ask_members.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 
 #include <algorithm>
 #include <cstdio>

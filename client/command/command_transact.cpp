@@ -1,8 +1,8 @@
 // covey transact.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/transaction_json.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/import/line_reader.hpp"
 #include "covey/client/router/call.hpp"
 

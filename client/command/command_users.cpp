@@ -1,11 +1,11 @@
 // covey user: lists and changes users, and switches access control.
 
-#include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/password_input.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/ask_members.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/password_input.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/network/password.hpp"
 

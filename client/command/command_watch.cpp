@@ -1,8 +1,8 @@
 // covey watch: what happens to the nodes, line by line.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
 #include "covey/client/command/watch_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/watcher.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 
 #include "covey/client.hpp"
 #include "covey/client/command/options.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 
 namespace covey::client {
 

@@ -1,6 +1,6 @@
 #include "covey/client/command/data_centres.hpp"
 
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/table.hpp"
 
 #include <algorithm>
 

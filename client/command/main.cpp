@@ -1,7 +1,7 @@
 // Entry point of the covey command.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/dynamodb/table_import.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/fatal_signals.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/cluster_options.hpp"
+#include "covey/client/common/cluster_options.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/cluster/access/access_policy.hpp"
 #include "covey/core/cluster/ring/slot.hpp"

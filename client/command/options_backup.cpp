@@ -1,7 +1,7 @@
 // Options of covey backup, restore and verify.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/client/command/password_input.hpp"
+#include "covey/client/common/password_input.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
 namespace covey::client {

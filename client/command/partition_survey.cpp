@@ -1,8 +1,8 @@
 #include "covey/client/command/partition_survey.hpp"
 
-#include "covey/client/command/ask_members.hpp"
-#include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/ask_members.hpp"
+#include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "covey/client/command/transaction_json.hpp"
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -1,7 +1,7 @@
 #include "covey/client/command/value_output.hpp"
 
-#include "covey/client/command/report.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/core/base/base64.hpp"
 
 #include <cstdio>

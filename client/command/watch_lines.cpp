@@ -1,7 +1,7 @@
 #include "covey/client/command/watch_lines.hpp"
 
-#include "covey/client/command/table.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/core/base/utc_text.hpp"
 
 #include <nlohmann/json.hpp>

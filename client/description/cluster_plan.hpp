@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/client/command/options.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/description/description.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/ring/port_keyspaces.hpp"

@@ -1,6 +1,6 @@
 #include "covey/client/description/user_secrets.hpp"
 
-#include "covey/client/command/password_input.hpp"
+#include "covey/client/common/password_input.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/client/migration/blocking_connection.hpp"
 #include "covey/core/dynamodb/client/http_messages.hpp"
 

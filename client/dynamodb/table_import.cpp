@@ -1,6 +1,6 @@
 #include "covey/client/dynamodb/table_import.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/client/dynamodb/export_files.hpp"
 #include "covey/client/dynamodb/item_loader.hpp"
 #include "covey/client/migration/import_report.hpp"

@@ -1,7 +1,7 @@
 #include "covey/client/import/importer.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"

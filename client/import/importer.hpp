@@ -3,9 +3,9 @@
 #pragma once
 
 #include "covey/client.hpp"
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/client/import/ack_log.hpp"
-#include "covey/client/import/json_lines.hpp"
 
 #include <condition_variable>
 #include <deque>

@@ -2,8 +2,8 @@
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/record_scan.hpp"
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
 #include "covey/core/redis/rdb/encoding.hpp"

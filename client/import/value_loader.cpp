@@ -1,7 +1,7 @@
 #include "covey/client/import/value_loader.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "covey/client/migration/blocking_connection.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/messages/network/socket.hpp"
 
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "covey/client/migration/file_import.hpp"
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 #include "covey/client/migration/append_only_files.hpp"
 #include "covey/client/migration/replay_target.hpp"
 #include "covey/client/migration/snapshot_loader.hpp"

@@ -1,6 +1,6 @@
 #include "covey/client/migration/import_report.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 
 #include <cstdio>
 #include <unistd.h>

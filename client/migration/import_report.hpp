@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <chrono>
 #include <unordered_set>

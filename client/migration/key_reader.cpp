@@ -1,6 +1,6 @@
 #include "covey/client/migration/key_reader.hpp"
 
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/core/base/text.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "covey/client/migration/live_import.hpp"
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 #include "covey/client/migration/live_source.hpp"
 #include "covey/client/migration/verification.hpp"
 #include "covey/core/base/text.hpp"

@@ -1,6 +1,6 @@
 #include "covey/client/migration/rdb_source.hpp"
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/core/redis/rdb/encoding.hpp"
 
 #include <cerrno>

@@ -1,7 +1,7 @@
 #include "covey/client/migration/replay_target.hpp"
 
 #include "covey/client/backup/manifest.hpp"
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/client/import/importer.hpp"
 
 #include <algorithm>

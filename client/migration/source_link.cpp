@@ -1,6 +1,6 @@
 #include "covey/client/migration/source_link.hpp"
 
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 
 #include <thread>
 

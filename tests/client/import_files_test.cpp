@@ -2,7 +2,7 @@
 
 #define CAF_SUITE client.import_files
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 #include "covey/client/import/record_splitter.hpp"
 #include "covey/client/import/text_decoder.hpp"
 

@@ -1,6 +1,6 @@
 #define CAF_SUITE client.json_lines
 
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 
 #include <caf/test/unit_test.hpp>
 

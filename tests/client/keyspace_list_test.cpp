@@ -1,6 +1,6 @@
 #define CAF_SUITE client.keyspace_list
 
-#include "covey/client/command/keyspace_list.hpp"
+#include "covey/client/common/keyspace_list.hpp"
 #include "covey/messages/error_code.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -1,7 +1,7 @@
 #define CAF_SUITE client.report
 
-#include "covey/client/command/report.hpp"
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/client/connection/address.hpp"
 
 #include <caf/test/unit_test.hpp>

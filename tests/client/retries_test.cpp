@@ -1,6 +1,6 @@
 #define CAF_SUITE client.retries
 
-#include "covey/client/backup/retries.hpp"
+#include "covey/client/common/retries.hpp"
 
 #include <caf/test/unit_test.hpp>
 

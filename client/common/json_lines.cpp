@@ -1,4 +1,4 @@
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
 
 #include "covey/core/base/base64.hpp"
 

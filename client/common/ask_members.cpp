@@ -1,4 +1,4 @@
-#include "covey/client/command/ask_members.hpp"
+#include "covey/client/common/ask_members.hpp"
 
 #include "covey/client/connection/actor_systems.hpp"
 #include "covey/client/connection/lasting_dialer.hpp"

@@ -6,7 +6,7 @@
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 

@@ -1,4 +1,4 @@
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/table.hpp"
 
 #include <algorithm>
 #include <cstdint>

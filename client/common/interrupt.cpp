@@ -1,4 +1,4 @@
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 
 #include "covey/messages/fatal_signals.hpp"
 

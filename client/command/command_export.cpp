@@ -1,8 +1,8 @@
 // covey export: every key of a keyspace as lines that import reads.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/import/rdb_export.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/scanner.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/cluster_options.hpp"
+#include "covey/client/common/cluster_options.hpp"
 
 #include <chrono>
 #include <vector>

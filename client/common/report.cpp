@@ -1,4 +1,4 @@
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 
 #include <cerrno>
 #include <cstdio>

@@ -1,12 +1,12 @@
 // covey describe and covey apply.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/client/description/cluster_plan.hpp"
 #include "covey/client/description/saved_description.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/client/description/user_secrets.hpp"
-#include "covey/client/import/json_lines.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -1,9 +1,9 @@
-#include "covey/client/command/keyspace_list.hpp"
+#include "covey/client/common/keyspace_list.hpp"
 
 #include "covey/client/backup/manifest.hpp"
-#include "covey/client/command/table.hpp"
-#include "covey/client/command/warnings.hpp"
-#include "covey/client/import/json_lines.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/table.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/core/cluster/ring/port_keyspaces.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/status/partition_health.hpp"

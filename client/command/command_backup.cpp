@@ -2,8 +2,8 @@
 
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/archive_context.hpp"
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/table.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/table.hpp"
 #include "covey/client/description/saved_description.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/base/utc_text.hpp"

@@ -1,7 +1,7 @@
 // covey certs: a private CA, and certificates for nodes and users.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/name.hpp"
 #include "covey/messages/network/issuing.hpp"

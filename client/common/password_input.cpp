@@ -1,4 +1,4 @@
-#include "covey/client/command/password_input.hpp"
+#include "covey/client/common/password_input.hpp"
 
 #include "covey/core/base/utf8.hpp"
 #include "covey/core/cluster/access/access_policy.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/interrupt.hpp"
+#include "covey/client/common/interrupt.hpp"
 #include "covey/client/connection/retry_pause.hpp"
 #include "covey/messages/error_code.hpp"
 

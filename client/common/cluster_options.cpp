@@ -1,6 +1,6 @@
-#include "covey/client/command/cluster_options.hpp"
+#include "covey/client/common/cluster_options.hpp"
 
-#include "covey/client/command/password_input.hpp"
+#include "covey/client/common/password_input.hpp"
 #include "covey/messages/network/node_list.hpp"
 
 #include <CLI/CLI.hpp>

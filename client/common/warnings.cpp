@@ -1,6 +1,6 @@
-#include "covey/client/command/warnings.hpp"
+#include "covey/client/common/warnings.hpp"
 
-#include "covey/client/command/report.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
 
 #include <cstdio>
