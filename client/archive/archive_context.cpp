@@ -2,7 +2,7 @@
 
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/report.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 
 #include <algorithm>

@@ -2,11 +2,12 @@
 // cluster's description, and reports to the cluster's monitoring.
 
 #include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/archive/keyspace_archiver.hpp"
 #include "covey/client/archive/point_merging.hpp"
 #include "covey/client/archive/table_jobs.hpp"
 #include "covey/client/common/interrupt.hpp"
-#include "covey/client/description/saved_description.hpp"
+#include "covey/client/common/warnings.hpp"
 
 #include <algorithm>
 

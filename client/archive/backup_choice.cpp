@@ -1,8 +1,8 @@
 #include "covey/client/archive/backup_choice.hpp"
 
 #include "covey/client/archive/point_series.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"
-#include "covey/client/import/importer.hpp"
 
 #include <algorithm>
 

@@ -4,8 +4,12 @@
 #include "covey/client/archive/archive_context.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/archive/standby_keyspace.hpp"
+#include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
+#include "covey/client/common/wall_clock.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/client/description/saved_description.hpp"
-#include "covey/client/import/importer.hpp"
 
 #include <algorithm>
 #include <future>

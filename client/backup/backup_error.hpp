@@ -35,6 +35,9 @@ struct backup_error : std::runtime_error {
   errc code = errc::none;
 };
 
+/// Prints the error, and returns the exit code.
+int report_failure(const std::string& command, const backup_error& error);
+
 /// Returns a result or page of the client library, or throws its error.
 template <class Result>
 Result checked(Result x) {

@@ -233,14 +233,6 @@ uint32_t backup_manifest::format_of_settings() const {
   return 1;
 }
 
-const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
-                                          const std::string& name) {
-  for (const auto& x : status.keyspaces())
-    if (x.name() == name)
-      return &x;
-  return nullptr;
-}
-
 std::string to_json(const backup_manifest& x) {
   auto keyspaces = ordered_json::array();
   auto format = x.format();

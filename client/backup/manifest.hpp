@@ -4,6 +4,7 @@
 
 #include "covey/client/backup/backup_time.hpp"
 #include "covey/client/backup/row_file.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/client.pb.h"
 
@@ -93,28 +94,12 @@ struct backup_manifest {
 /// A backup after its bases, the full one first.
 using backup_chain = std::vector<backup_manifest>;
 
-inline bool is_linearizable(const wire::KeyspaceStatus& x) {
-  return x.policy() == "linearizable";
-}
-
-inline bool is_mergeable(const wire::KeyspaceStatus& x) {
-  return x.policy() == "mergeable";
-}
-
-inline bool is_cache(const wire::KeyspaceStatus& x) {
-  return x.policy() == "cache";
-}
-
 /// Whether their keys have the same order and the same kind of records.
 inline bool has_same_layout(const wire::KeyspaceStatus& x,
                             const wire::KeyspaceStatus& y) {
   return x.policy() == y.policy() && x.ordered() == y.ordered()
          && x.hash_tags() == y.hash_tags();
 }
-
-/// Null if the cluster has no such keyspace.
-const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
-                                          const std::string& name);
 
 /// Whether `x` has the form 2026-12-31T23-59-59Z.
 bool is_backup_id(const std::string& x);

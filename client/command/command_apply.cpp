@@ -4,6 +4,7 @@
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/cluster_plan.hpp"
+#include "covey/client/description/member_tls.hpp"
 #include "covey/client/description/saved_description.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/client/description/user_secrets.hpp"

@@ -2,10 +2,13 @@
 
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/archive_context.hpp"
+#include "covey/client/archive/backup_source.hpp"
+#include "covey/client/command/commands.hpp"
 #include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
-#include "covey/client/description/saved_description.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/base/utc_text.hpp"
 
 #include <thread>
@@ -222,56 +225,6 @@ void backup_run::run() {
 
 } // namespace
 
-backup_manifest manifest_of_cluster(const options& opts,
-                                    const wire::StatusReply& status) {
-  backup_manifest result;
-  result.cluster = status.cluster();
-  if (opts.keyspace_given)
-    result.only = opts.request.keyspace;
-  if (opts.keyspace_given && find_keyspace(status, result.only) == nullptr)
-    throw backup_error{"there is no keyspace " + result.only,
-                       errc::unknown_keyspace};
-  for (const auto& ks : status.keyspaces())
-    if (!is_cache(ks) && (!opts.keyspace_given || ks.name() == result.only))
-      result.keyspaces.emplace_back().settings = ks;
-  if (result.keyspaces.empty())
-    throw backup_error{
-      "a cache cannot be backed up; choose a keyspace with another policy"};
-  return result;
-}
-
-void add_description(const options& opts, client& kv,
-                     const wire::StatusReply& status, backup_manifest& out) {
-  if (opts.keyspace_given)
-    return;
-  if (auto error = save_description(opts, kv, status, out.description);
-      error.code != errc::none)
-    throw backup_error{"cannot save the users: " + error.text, error.code};
-}
-
-void check_same_source(const backup_location& location,
-                       const backup_manifest& old,
-                       const backup_manifest& next) {
-  auto start = "'" + location.store().path_of() + "' contains backups of ";
-  if (old.cluster != next.cluster)
-    throw backup_error{start + "cluster " + old.cluster + ", not "
-                       + next.cluster
-                       + "; use a separate directory for each cluster"};
-  if (old.only != next.only)
-    throw backup_error{
-      start + (old.only.empty() ? "all keyspaces" : "keyspace " + old.only)
-      + "; use another directory"};
-}
-
-int report_failure(const options& opts, const backup_error& error) {
-  if (error.code != errc::none)
-    return report(opts.command, {error.code, error.what()});
-  std::fprintf(stderr, "covey: %s: %s.\n", opts.command.c_str(),
-               for_terminal(error.what()).c_str());
-  return error.cause == backup_error::kind::usage ? exits::usage
-                                                  : exits::unavailable;
-}
-
 int run_backup(const options& opts, client& kv) {
   catch_interrupt();
   try {
@@ -284,13 +237,14 @@ int run_backup(const options& opts, client& kv) {
     return exits::done;
   } catch (const backup_error& error) {
     if (error.code != errc::none || opts.archive.follows)
-      return report_failure(opts, error);
+      return report_failure(opts.command, error);
     return report_failure(
-      opts, backup_error{error.what()
-                         + std::string{error.is_data_loss()
-                                         ? "; use --full to take a full backup"
-                                         : ""}
-                         + ". Nothing was backed up"});
+      opts.command,
+      backup_error{error.what()
+                   + std::string{error.is_data_loss()
+                                   ? "; use --full to take a full backup"
+                                   : ""}
+                   + ". Nothing was backed up"});
   }
 }
 

@@ -1,9 +1,9 @@
 // covey import: passes lines to the importer, and reports its progress.
 
-#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/import/import_files.hpp"
 #include "covey/client/import/importer.hpp"

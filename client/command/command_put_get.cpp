@@ -1,9 +1,9 @@
 // covey put, get and delete.
 
-#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/value_output.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/core/base/base64.hpp"
 

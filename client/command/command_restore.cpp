@@ -303,7 +303,7 @@ int run_restore(const options& opts, client& kv) {
     return opts.archive.table.empty() ? restore_run{opts, kv}.run()
                                       : run_table_restore(opts, kv);
   } catch (const backup_error& error) {
-    return report_failure(opts, error);
+    return report_failure(opts.command, error);
   } catch (const core::dynamodb::api_error& damage) {
     return stop_restore(damage.text, exits::unavailable);
   }

@@ -1,11 +1,11 @@
 // covey user: lists and changes users, and switches access control.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/password_input.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/client/description/member_tls.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/network/password.hpp"
 
@@ -79,13 +79,6 @@ std::string users_text(const wire::UserReply& reply) {
   return text + '\n' + rows.str() + access_keys_text(reply);
 }
 
-bool dials_with_tls(const wire::StatusReply& status) {
-  const auto& all = status.statistics();
-  return std::any_of(all.begin(), all.end(), [](const wire::Statistic& x) {
-    return x.name() == "security.dials_with_tls" && x.value() != 0;
-  });
-}
-
 bool add_password(wire::UserRequest& request) {
   std::string error;
   auto password = read_password(stdin, error);
@@ -138,26 +131,6 @@ std::string user_change_text(const wire::UserRequest& request,
 }
 
 } // namespace
-
-failure check_members_use_tls(const options& opts, client& kv) {
-  auto status = kv.status(opts.request);
-  if (status.code() != 0)
-    return {static_cast<errc>(status.code()), status.text()};
-  std::vector<node_address> members;
-  for (const auto& member : status.members())
-    if (auto address = parse_node_address(member.address()))
-      members.push_back(*address);
-  auto replies = ask_members(members, opts, opts.request.timeout);
-  replies.push_back(status);
-  for (const auto& reply : replies)
-    if (reply.code() == 0 && !dials_with_tls(reply))
-      return {errc::change_refused,
-              "access control needs TLS between the nodes, but member "
-                + reply.node()
-                + " connects without it; see 'Enable TLS' in the security "
-                  "guide"};
-  return {};
-}
 
 int run_user(const options& opts, client& kv) {
   auto request = opts.user_change;

@@ -1,13 +1,15 @@
 // covey verify: whether backups can be restored.
 
-#include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/backup_choice.hpp"
 #include "covey/client/archive/point_series.hpp"
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/record_parts.hpp"
+#include "covey/client/command/commands.hpp"
+#include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
@@ -258,7 +260,7 @@ int run_verify(const options& opts) {
   try {
     return backup_check{opts}.run();
   } catch (const backup_error& error) {
-    return report_failure(opts, error);
+    return report_failure(opts.command, error);
   }
 }
 

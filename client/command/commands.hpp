@@ -46,7 +46,4 @@ int run_verify(const options& opts);
 /// Has connections of its own.
 int run_watch(const options& opts);
 
-/// Access control would cut off a member that connects in plaintext.
-failure check_members_use_tls(const options& opts, client& kv);
-
 } // namespace covey::client

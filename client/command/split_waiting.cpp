@@ -1,9 +1,9 @@
 #include "covey/client/command/split_waiting.hpp"
 
-#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 

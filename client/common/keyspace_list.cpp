@@ -1,7 +1,7 @@
 #include "covey/client/common/keyspace_list.hpp"
 
-#include "covey/client/backup/manifest.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/core/cluster/ring/port_keyspaces.hpp"

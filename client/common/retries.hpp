@@ -2,10 +2,12 @@
 
 #pragma once
 
+#include "covey/client.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/connection/retry_pause.hpp"
 #include "covey/messages/error_code.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <thread>
@@ -46,6 +48,13 @@ private:
   clock::time_point deadline_;
   uint32_t attempts_ = 0;
 };
+
+/// Raises the timeout to at least 30 s. A new keyspace takes a moment to be
+/// known everywhere, and nodes may be restarted.
+inline request_options with_long_timeout(request_options how) {
+  how.timeout = std::max(how.timeout, std::chrono::milliseconds{30'000});
+  return how;
+}
 
 inline bool is_transient(errc code) {
   return asks_to_back_off(code) || code == errc::unavailable

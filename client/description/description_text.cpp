@@ -1,6 +1,6 @@
 // Prints the description of a cluster.
 
-#include "covey/client/backup/manifest.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/description/description.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 

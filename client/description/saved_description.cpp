@@ -1,7 +1,7 @@
 #include "covey/client/description/saved_description.hpp"
 
-#include "covey/client/command/commands.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/client/description/member_tls.hpp"
 #include "covey/client/description/user_secrets.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/messages/keyspace_fields.hpp"

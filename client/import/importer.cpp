@@ -8,7 +8,6 @@
 #include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
-#include <atomic>
 
 namespace covey::client {
 
@@ -19,16 +18,6 @@ constexpr size_t compared_by_nodes = 64 << 10;
 
 /// Lets a caller that waits show progress and notice an interrupt.
 constexpr std::chrono::milliseconds max_window_wait{200};
-
-/// How far this machine's clock is ahead of the cluster's.
-std::atomic<uint64_t> clock_lead_ms{0};
-
-uint64_t machine_clock_ms() {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch())
-      .count());
-}
 
 } // namespace
 
@@ -45,30 +34,12 @@ void import_counts::add(const import_counts& other) {
     failed[code] += count;
 }
 
-request_options with_long_timeout(request_options how) {
-  how.timeout = std::max(how.timeout, std::chrono::milliseconds{30'000});
-  return how;
-}
-
 uint64_t mark_of(const record_fields& x) {
   std::string rest;
   core::byte_writer out{rest};
   out.u64(x.expires_at_ms);
   out.u8(x.sibling ? 1 : 0);
   return core::hash64(x.value, core::hash64(rest));
-}
-
-void note_cluster_clock(const wire::StatusReply& status) {
-  // A smaller difference may be the age of the status.
-  constexpr uint64_t tolerance_ms = 1000;
-  auto ours_ms = machine_clock_ms();
-  auto theirs_ms = status.clock_us() / 1000;
-  if (theirs_ms != 0 && ours_ms > theirs_ms + tolerance_ms)
-    clock_lead_ms = ours_ms - theirs_ms;
-}
-
-uint64_t wall_clock_ms() {
-  return machine_clock_ms() - clock_lead_ms;
 }
 
 std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace) {

@@ -5,6 +5,7 @@
 #include "covey/client.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/retries.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/client/import/ack_log.hpp"
 
 #include <condition_variable>
@@ -39,11 +40,6 @@ struct import_counts {
 /// in every version.
 uint64_t mark_of(const record_fields& x);
 
-/// Makes `wall_clock_ms` go by the clock in `status` if this machine's is ahead
-/// of it, so that no key is left out before its time.
-void note_cluster_clock(const wire::StatusReply& status);
-/// Milliseconds since 1970.
-uint64_t wall_clock_ms();
 /// By `wall_clock_ms`; zero means no expiry.
 bool has_expired(uint64_t expires_at_ms);
 /// Whether an encoded record has no readable value left.
@@ -57,10 +53,6 @@ std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace);
 std::string refusal_line(const std::string& key, const result& answer);
 /// How many keys are named for each kind of error in their own data.
 inline constexpr uint64_t max_named_keys = 10;
-
-/// A new keyspace takes a moment to be known everywhere, and nodes may be
-/// restarted.
-request_options with_long_timeout(request_options how);
 
 /// The highest `limits.value-bytes`. Nodes apply their own limit to the rest.
 inline constexpr size_t highest_value_limit = 16 << 20;

@@ -4,7 +4,7 @@
 #include "covey/client/backup/record_scan.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/report.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
 #include "covey/core/redis/rdb/encoding.hpp"
 #include "covey/core/redis/rdb/parts.hpp"

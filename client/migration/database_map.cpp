@@ -1,7 +1,7 @@
 #include "covey/client/migration/database_map.hpp"
 
-#include "covey/client/backup/manifest.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/keyspace_status.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/base/text.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "covey/client/migration/replay_target.hpp"
 
-#include "covey/client/backup/manifest.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/retries.hpp"
-#include "covey/client/import/importer.hpp"
+#include "covey/client/common/wall_clock.hpp"
 
 #include <algorithm>
 

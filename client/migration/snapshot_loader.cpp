@@ -1,6 +1,6 @@
 #include "covey/client/migration/snapshot_loader.hpp"
 
-#include "covey/client/backup/manifest.hpp"
+#include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/migration/replay_target.hpp"
 
 #include <nlohmann/json.hpp>

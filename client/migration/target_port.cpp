@@ -1,7 +1,6 @@
 #include "covey/client/migration/target_port.hpp"
 
 #include "covey/client/common/retries.hpp"
-#include "covey/client/import/importer.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,18 @@
+#include "covey/client/backup/backup_error.hpp"
+
+#include "covey/client/common/report.hpp"
+
+#include <cstdio>
+
+namespace covey::client {
+
+int report_failure(const std::string& command, const backup_error& error) {
+  if (error.code != errc::none)
+    return report(command, {error.code, error.what()});
+  std::fprintf(stderr, "covey: %s: %s.\n", command.c_str(),
+               for_terminal(error.what()).c_str());
+  return error.cause == backup_error::kind::usage ? exits::usage
+                                                  : exits::unavailable;
+}
+
+} // namespace covey::client
