@@ -2,15 +2,15 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/archive/archive_arguments.hpp"
 
 namespace covey::client {
 
 /// backup --follow. Returns after an interrupt.
-void run_archiver(const options& opts, client& kv);
+void run_archiver(const backup_arguments& opts, client& kv);
 /// restore --follow and --promote.
-int run_standby(const options& opts, client& kv);
+int run_standby(const restore_arguments& opts, client& kv);
 /// restore --table.
-int run_table_restore(const options& opts, client& kv);
+int run_table_restore(const restore_arguments& opts, client& kv);
 
 } // namespace covey::client

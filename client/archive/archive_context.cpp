@@ -36,7 +36,7 @@ bool sleep_unless_interrupted(uint64_t ms, const std::function<bool()>& wakes) {
   return !was_interrupted();
 }
 
-void announce_points(const options& opts, client& kv,
+void announce_points(const common_arguments& opts, client& kv,
                      const wire::BackupRecord::Points& x) {
   wire::StatusRequest request;
   request.set_basic(true);

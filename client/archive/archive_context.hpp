@@ -20,7 +20,7 @@ bool sleep_unless_interrupted(uint64_t ms,
                               const std::function<bool()>& wakes = {});
 
 /// Tells the cluster's monitoring the state of its archiver or standby.
-void announce_points(const options& opts, client& kv,
+void announce_points(const common_arguments& opts, client& kv,
                      const wire::BackupRecord::Points& x);
 
 /// The current errors of the tasks of a service. Thread-safe.
@@ -44,8 +44,9 @@ private:
 /// Thread-safe.
 class archive_context {
 public:
-  archive_context(const options& given, client& cluster)
-    : opts(given), kv(cluster), location(given), rate(given.rate_mb_per_s) {}
+  archive_context(const backup_arguments& given, client& cluster)
+    : opts(given), kv(cluster), location(given.location),
+      rate(given.rate_mb_per_s) {}
 
   /// Throws if the nodes are not those of the archive. The empty keyspaces of a
   /// rebuilt cluster must not become the newest point.
@@ -59,7 +60,7 @@ public:
   /// The earlier of those times, so that one wrong clock deletes nothing.
   uint64_t earliest_now_ms() const;
 
-  const options& opts;
+  const backup_arguments& opts;
   client& kv;
   backup_location location;
   shared_rate rate;

@@ -22,7 +22,7 @@ constexpr uint64_t archiver_tick_ms = 500;
 
 class archiver {
 public:
-  archiver(const options& opts, client& kv) : context_(opts, kv) {}
+  archiver(const backup_arguments& opts, client& kv) : context_(opts, kv) {}
 
   /// Errors at the start throw. Later ones are reported and retried.
   void run();
@@ -51,7 +51,7 @@ private:
                 const std::function<void()>& work);
 
   archive_context context_;
-  const options& opts_ = context_.opts;
+  const backup_arguments& opts_ = context_.opts;
   point_series descriptions_{context_.location, {}};
   backup_manifest description_;
   /// Of the cluster when `description_` was current; 0 after a failure.
@@ -61,7 +61,7 @@ private:
   /// When no task was last failing.
   uint64_t healthy_ms_ = 0;
   /// Without --keep, that of the previous run.
-  std::atomic<uint64_t> keep_s_{opts_.archive.keep_s};
+  std::atomic<uint64_t> keep_s_{opts_.keep_s};
   std::atomic<uint64_t> oldest_ms_{0};
   std::mutex mutex_;
   keyspace_map keyspaces_;
@@ -101,7 +101,7 @@ void archiver::record_description(const wire::StatusReply& status) {
     check_same_source(context_.location, description_, next);
   add_description(opts_, context_.kv, status, next);
   next.point.cluster_id = status.cluster_id();
-  next.point.interval_s = opts_.archive.interval_s;
+  next.point.interval_s = opts_.interval_s;
   next.point.keep_s = keep_s_;
   next.point.number = description_.point.number + 1;
   next.time_ms = std::max(context_.now_ms(), description_.time_ms + 1);
@@ -157,7 +157,7 @@ void archiver::announce() {
   next.set_problem(context_.problems.first());
   if (next.problem().empty() || healthy_ms_ == 0)
     healthy_ms_ = now_ms;
-  auto interval_ms = 1000 * opts_.archive.interval_s;
+  auto interval_ms = 1000 * opts_.interval_s;
   next.set_oldest_ms(newest_ms != 0 ? oldest_ms_.load() : 0);
   next.set_newest_ms(newest_ms);
   // The first point may take hours.
@@ -292,7 +292,7 @@ void archiver::run() {
 
 } // namespace
 
-void run_archiver(const options& opts, client& kv) {
+void run_archiver(const backup_arguments& opts, client& kv) {
   archiver{opts, kv}.run();
 }
 

@@ -14,11 +14,12 @@ namespace {
   throw backup_error{why, backup_error::kind::usage};
 }
 
-chosen_backup backup_by_id(backup_location& location, const options& opts,
+chosen_backup backup_by_id(backup_location& location,
+                           const choice_arguments& choice,
                            const std::string& id) {
   chosen_backup result;
   result.chain = location.chain(id, result.damage);
-  if (result.chain.empty() || (!result.damage.empty() && !opts.skips_damage))
+  if (result.chain.empty() || (!result.damage.empty() && !choice.skips_damage))
     refuse_choice(result.damage);
   return result;
 }
@@ -76,7 +77,9 @@ chosen_backup points_at(backup_location& location, uint64_t time_ms,
 
 } // namespace
 
-chosen_backup choose_backup(backup_location& location, const options& opts,
+chosen_backup choose_backup(backup_location& location,
+                            const common_arguments& opts,
+                            const choice_arguments& choice,
                             const keyspace_filter& is_wanted) {
   std::vector<std::string> ids;
   try {
@@ -87,13 +90,13 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
     refuse_choice(error.what());
   }
   auto where = " in '" + location.store().path_of() + "'";
-  if (std::count(ids.begin(), ids.end(), opts.at) != 0
-      || opts.at.rfind(table_backups_folder, 0) == 0)
-    return backup_by_id(location, opts, opts.at);
+  if (std::count(ids.begin(), ids.end(), choice.at) != 0
+      || choice.at.rfind(table_backups_folder, 0) == 0)
+    return backup_by_id(location, choice, choice.at);
   auto time_ms
-    = opts.at.empty() ? UINT64_MAX : parse_time(opts.at, wall_clock_ms());
+    = choice.at.empty() ? UINT64_MAX : parse_time(choice.at, wall_clock_ms());
   if (!time_ms)
-    refuse_choice("there is no backup " + opts.at + where
+    refuse_choice("there is no backup " + choice.at + where
                   + "; give an ID from 'covey verify', a time "
                     "with its zone such as 2027-01-05T14:03:00Z, or an age in "
                     "one unit such as 90m");
@@ -108,8 +111,8 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
   auto points_ms = result.chain.empty() ? 0 : result.chain.back().time_ms;
   // A wrong time zone or an unset variable would restore the accident itself.
   constexpr uint64_t clock_tolerance_ms = 60'000;
-  if (opts.at.empty()
-        ? opts.archive.has_at && points_ms != 0
+  if (choice.at.empty()
+        ? choice.has_at && points_ms != 0
         : *time_ms > std::max(wall_clock_ms(), points_ms) + clock_tolerance_ms)
     refuse_choice("--at is empty or in the future; it is now "
                   + time_text(wall_clock_ms()));
@@ -117,10 +120,10 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
        id != ids.rend() && start_of_backup(*id) >= points_ms; ++id) {
     if (start_of_backup(*id) > *time_ms)
       continue;
-    auto whole = backup_by_id(location, opts, *id);
+    auto whole = backup_by_id(location, choice, *id);
     auto end_ms = std::max(whole.chain.back().time_ms, start_of_backup(*id));
     for (const auto& ks : whole.chain.back().keyspaces)
-      if (!opts.at.empty() || points_ms != 0)
+      if (!choice.at.empty() || points_ms != 0)
         whole.times[ks.settings.name()] = end_ms;
     if (end_ms <= *time_ms)
       return whole;
@@ -128,7 +131,7 @@ chosen_backup choose_backup(backup_location& location, const options& opts,
   if (result.chain.empty())
     refuse_choice(
       why_none + where
-      + (opts.at.empty()
+      + (choice.at.empty()
            ? ""
            : " up to " + time_text(*time_ms)
                + "; 'covey verify --list' shows the restorable times"));

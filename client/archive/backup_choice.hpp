@@ -22,7 +22,9 @@ using keyspace_filter = std::function<bool(const wire::KeyspaceStatus&)>;
 
 /// Reads only the points of the keyspaces that --keyspace and `is_wanted`
 /// select. Throws `backup_error`.
-chosen_backup choose_backup(backup_location& location, const options& opts,
+chosen_backup choose_backup(backup_location& location,
+                            const common_arguments& opts,
+                            const choice_arguments& choice,
                             const keyspace_filter& is_wanted = {});
 
 } // namespace covey::client

@@ -19,9 +19,9 @@ constexpr size_t manifest_header_bytes = manifest_salt_bytes + 16;
 
 constexpr size_t max_manifest_bytes = 256 << 20;
 
-std::unique_ptr<object_store> open_store(const options& opts) {
+std::unique_ptr<object_store> open_store(const location_arguments& opts) {
   if (opts.directory.rfind("s3://", 0) == 0)
-    return open_bucket(opts.directory, opts.archive.s3);
+    return open_bucket(opts.directory, opts.s3);
   if (opts.directory.find("://") < opts.directory.find('/'))
     throw backup_error{
       "the location must be a directory or s3://BUCKET/PREFIX; give the "
@@ -32,8 +32,8 @@ std::unique_ptr<object_store> open_store(const options& opts) {
 
 } // namespace
 
-backup_location::backup_location(const options& opts)
-  : store_(open_store(opts)), password_(opts.archive.encryption_key) {}
+backup_location::backup_location(const location_arguments& opts)
+  : store_(open_store(opts)), password_(opts.encryption_key) {}
 
 std::string backup_location::key_for(std::string_view header) {
   std::lock_guard<std::mutex> guard{mutex_};

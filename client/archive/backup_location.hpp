@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/part_writer.hpp"
-#include "covey/client/command/options.hpp"
 
 #include <map>
 #include <mutex>
@@ -14,7 +14,7 @@ namespace covey::client {
 /// Failures throw `backup_error`. Thread-safe.
 class backup_location {
 public:
-  explicit backup_location(const options& opts);
+  explicit backup_location(const location_arguments& opts);
 
   object_store& store() const {
     return *store_;

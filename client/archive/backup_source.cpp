@@ -4,7 +4,7 @@
 
 namespace covey::client {
 
-backup_manifest manifest_of_cluster(const options& opts,
+backup_manifest manifest_of_cluster(const common_arguments& opts,
                                     const wire::StatusReply& status) {
   backup_manifest result;
   result.cluster = status.cluster();
@@ -22,11 +22,12 @@ backup_manifest manifest_of_cluster(const options& opts,
   return result;
 }
 
-void add_description(const options& opts, client& kv,
+void add_description(const backup_arguments& opts, client& kv,
                      const wire::StatusReply& status, backup_manifest& out) {
   if (opts.keyspace_given)
     return;
-  if (auto error = save_description(opts, kv, status, out.description);
+  if (auto error
+      = save_description(opts, kv, status, opts.secrets_key, out.description);
       error.code != errc::none)
     throw backup_error{"cannot save the users: " + error.text, error.code};
 }

@@ -7,9 +7,9 @@
 namespace covey::client {
 
 /// Has the cluster's name, and the settings of the keyspaces to back up.
-backup_manifest manifest_of_cluster(const options& opts,
+backup_manifest manifest_of_cluster(const common_arguments& opts,
                                     const wire::StatusReply& status);
-void add_description(const options& opts, client& kv,
+void add_description(const backup_arguments& opts, client& kv,
                      const wire::StatusReply& status, backup_manifest& out);
 /// Restores and retention go by the newest backup, so all backups in a location
 /// must cover the same data.

@@ -44,9 +44,8 @@ void keyspace_archiver::take_point() {
     // The next scan of a leaderless keyspace may take as long as its interval.
     if (!newest.keyspaces.empty()
         && !is_linearizable(newest.keyspaces.front().settings))
-      complete_ms = std::max(complete_ms,
-                             newest.time_ms
-                               + 2000 * context_.opts.archive.scan_interval_s);
+      complete_ms = std::max(
+        complete_ms, newest.time_ms + 2000 * context_.opts.scan_interval_s);
     std::lock_guard<std::mutex> guard{mutex_};
     state_
       = {newest.point.number, newest.time_ms,
@@ -85,7 +84,7 @@ void keyspace_archiver::run() {
     retry_pause_ms = 0;
     auto took_ms = static_cast<uint64_t>(
       duration_cast<milliseconds>(steady_clock::now() - start).count());
-    auto interval_ms = std::max(1000 * context_.opts.archive.interval_s,
+    auto interval_ms = std::max(1000 * context_.opts.interval_s,
                                 interval_per_cut_time * taker_.cut_ms());
     pause_ms = std::max(interval_ms - std::min(interval_ms, took_ms),
                         std::min(interval_ms / 2, max_rest_ms));

@@ -97,7 +97,7 @@ void shared_rate::spend(uint64_t bytes) {
   std::this_thread::sleep_until(due);
 }
 
-request_options backup_requests(const options& opts,
+request_options backup_requests(const common_arguments& opts,
                                 const std::string& keyspace) {
   auto result = opts.request;
   result.keyspace = keyspace;

@@ -5,7 +5,7 @@
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/part_writer.hpp"
 #include "covey/client/backup/record_scan.hpp"
-#include "covey/client/command/options.hpp"
+#include "covey/client/common/common_arguments.hpp"
 
 #include <atomic>
 
@@ -29,7 +29,7 @@ private:
 };
 
 /// The options of a backup's requests to one keyspace.
-request_options backup_requests(const options& opts,
+request_options backup_requests(const common_arguments& opts,
                                 const std::string& keyspace);
 
 /// Reads several ranges at once. Failures throw `backup_error`.

@@ -20,9 +20,9 @@ bool may_repeat_table_request(errc code) {
 
 } // namespace
 
-live_tables::live_tables(const options& opts, client& kv,
-                         const std::string& keyspace)
-  : kv_(kv), how_(backup_requests(opts, keyspace)), in_flight_(opts.in_flight) {
+live_tables::live_tables(const common_arguments& opts, client& kv,
+                         const std::string& keyspace, size_t in_flight)
+  : kv_(kv), how_(backup_requests(opts, keyspace)), in_flight_(in_flight) {
   how_.level = {core::consistency_level::quorum, 0};
 }
 

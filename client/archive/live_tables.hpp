@@ -10,7 +10,8 @@ namespace covey::client {
 /// Failures throw `backup_error`. Thread-safe.
 class live_tables {
 public:
-  live_tables(const options& opts, client& kv, const std::string& keyspace);
+  live_tables(const common_arguments& opts, client& kv,
+              const std::string& keyspace, size_t in_flight);
 
   /// Empty if the key is absent.
   std::string get(const std::string& key) const;

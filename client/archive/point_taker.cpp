@@ -125,7 +125,7 @@ void point_taker::store(backup_manifest& next,
 
 void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
   auto& kv = context_.kv;
-  const auto& opts = context_.opts.archive;
+  const auto& opts = context_.opts;
   const auto before = next.keyspaces.front();
   if (!before.settings.has_feed())
     turn_feed_on();
@@ -175,7 +175,7 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
     auto result = copy.read(changes.take_places(slot_rule_of(before.settings)));
     snapshot.release_all();
     result.keys += before.keys - changes.existed();
-    if (result.bytes() > (opts.interval_s * context_.opts.rate_mb_per_s) << 20)
+    if (result.bytes() > (opts.interval_s * opts.rate_mb_per_s) << 20)
       print_warning(
         "backup",
         "keyspace " + how_.keyspace
@@ -195,8 +195,7 @@ void point_taker::take(bool is_forced) {
     take_linearizable(next, is_forced);
   else if (is_forced || next.point.base == 0
            || context_.now_ms()
-                >= newest_.time_ms
-                     + 1000 * context_.opts.archive.scan_interval_s)
+                >= newest_.time_ms + 1000 * context_.opts.scan_interval_s)
     store(next, [&](const part_target& to) {
       keyspace_copy copy{
         {context_.kv, how_, settings, nullptr, context_.rate}, to, true};

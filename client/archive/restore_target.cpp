@@ -193,7 +193,7 @@ int restore_target::check(const backup_keyspace& ks,
   auto mismatch = " has policy " + here.policy() + " in the cluster but "
                   + saved.policy() + " in the backup";
   std::string advice = ": use --as NAME to restore into a new keyspace";
-  auto is_standby = opts_.archive.follows || opts_.archive.promotes;
+  auto is_standby = opts_.follows || opts_.promotes;
   if (here.standby() != 0 && !is_standby)
     return stop_restore("keyspace " + name + " is a standby: use --promote",
                         exits::rejected);

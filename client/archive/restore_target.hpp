@@ -2,8 +2,9 @@
 
 #pragma once
 
+#include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/backup/manifest.hpp"
-#include "covey/client/command/options.hpp"
+#include "covey/client/description/saved_description.hpp"
 
 namespace covey::client {
 
@@ -14,7 +15,7 @@ int stop_restore(const std::string& why, int code);
 class restore_target {
 public:
   /// `loses_quotas`: no description will restore the quotas of new keyspaces.
-  restore_target(const options& opts, client& kv, bool loses_quotas)
+  restore_target(const restore_arguments& opts, client& kv, bool loses_quotas)
     : opts_(opts), kv_(kv), loses_quotas_(loses_quotas) {}
 
   /// Whether the existing keyspace `here` can take the backup. Changes nothing.
@@ -44,14 +45,18 @@ private:
   /// Reads all replicas, because the keys of `here` would be deleted.
   int check_replaceable(const wire::KeyspaceStatus& here);
 
-  const options& opts_;
+  const restore_arguments& opts_;
   client& kv_;
   bool loses_quotas_;
 };
 
-inline std::string restored_name(const options& opts,
+inline std::string restored_name(const restore_arguments& opts,
                                  const backup_keyspace& ks) {
   return opts.as.empty() ? ks.settings.name() : opts.as;
+}
+
+inline description_rules description_rules_of(const restore_arguments& opts) {
+  return {opts.secrets_key, opts.with_description, opts.promotes};
 }
 
 } // namespace covey::client

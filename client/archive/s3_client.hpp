@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/archive/s3_credentials.hpp"
 #include "covey/client/backup/object_store.hpp"
-#include "covey/client/command/options.hpp"
 
 #include <atomic>
 #include <mutex>

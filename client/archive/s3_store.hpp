@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/backup/object_store.hpp"
-#include "covey/client/command/options.hpp"
 
 namespace covey::client {
 

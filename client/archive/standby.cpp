@@ -32,8 +32,8 @@ struct followed_points {
 
 class standby {
 public:
-  standby(const options& opts, client& kv)
-    : opts_(opts), kv_(kv), location_(opts) {}
+  standby(const restore_arguments& opts, client& kv)
+    : opts_(opts), kv_(kv), location_(opts.location) {}
 
   int follow();
   int promote();
@@ -53,7 +53,7 @@ private:
   uint64_t apply_points();
   void warn_of_gaps() const;
 
-  const options& opts_;
+  const restore_arguments& opts_;
   client& kv_;
   backup_location location_;
   /// Only with the keyspaces to follow.
@@ -144,7 +144,7 @@ int standby::claim_keyspaces() {
     const auto* here = find_keyspace(status_, name);
     if (keyspaces_.count(name) != 0)
       continue;
-    if (here != nullptr && here->standby() == 0 && opts_.archive.promotes) {
+    if (here != nullptr && here->standby() == 0 && opts_.promotes) {
       print_warning("restore", "keyspace " + name
                                  + " is not a standby, and stays as it is");
       continue;
@@ -288,7 +288,7 @@ int standby::promote() {
                        backup_error::kind::usage};
   auto uses_description
     = !opts_.is_data_only && !opts_.keyspace_given && description_.only.empty();
-  description_restore settings{opts_, kv_};
+  description_restore settings{opts_, kv_, description_rules_of(opts_)};
   if (auto error
       = uses_description ? settings.open(description_.description) : "";
       !error.empty())
@@ -329,10 +329,10 @@ int standby::promote() {
 
 } // namespace
 
-int run_standby(const options& opts, client& kv) {
+int run_standby(const restore_arguments& opts, client& kv) {
   catch_interrupt();
   standby cluster{opts, kv};
-  return opts.archive.promotes ? cluster.promote() : cluster.follow();
+  return opts.promotes ? cluster.promote() : cluster.follow();
 }
 
 } // namespace covey::client

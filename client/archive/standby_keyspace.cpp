@@ -17,7 +17,7 @@ constexpr uint32_t polls_per_listing = 12;
 
 } // namespace
 
-standby_keyspace::standby_keyspace(const options& opts, client& kv,
+standby_keyspace::standby_keyspace(const restore_arguments& opts, client& kv,
                                    backup_location& location,
                                    const wire::KeyspaceStatus& here,
                                    uint32_t token)
@@ -40,7 +40,7 @@ void standby_keyspace::claim(const wire::KeyspaceStatus& saved) {
   save_position();
   auto request = request_with(token());
   // This saves the promotion one change for each keyspace.
-  if (opts_.archive.promotes && saved.has_feed())
+  if (opts_.promotes && saved.has_feed())
     *request.mutable_feed() = saved.feed();
   send(request);
   // The earlier follower may have gone on until now.
@@ -56,7 +56,7 @@ void standby_keyspace::save_position() const {
                            + (is_partial_ ? " partial" : " whole"));
   } catch (const backup_error&) {
     // A full bucket or a read-only key must not prevent a promotion.
-    if (!opts_.archive.promotes)
+    if (!opts_.promotes)
       throw;
     note_of(token()).remove();
   }
@@ -161,7 +161,7 @@ void standby_keyspace::advance() {
   time_ms_ = newest.time_ms;
   is_partial_ = false;
   save_position();
-  if (!opts_.archive.promotes)
+  if (!opts_.promotes)
     print((opts_.json ? json_text({{"keyspace", how_.keyspace},
                                    {"point", number},
                                    {"time", time_text(time_ms_)}})
@@ -174,9 +174,9 @@ uint64_t standby_keyspace::catch_up() {
     advance();
   } catch (const backup_error& error) {
     polls_ = 0;
-    if (!error.is_data_loss() || is_partial_ || !opts_.archive.promotes)
+    if (!error.is_data_loss() || is_partial_ || !opts_.promotes)
       throw;
-    if (!opts_.skips_damage)
+    if (!opts_.choice.skips_damage)
       throw backup_error{error.what()
                          + ("; --skip-damaged keeps the standby's point of "
                             + time_text(time_ms_))};

@@ -10,17 +10,18 @@ namespace covey::client {
 /// Set in the tokens of --promote, so that no follower takes a keyspace back.
 inline constexpr uint32_t promotion_flag = 1U << 30;
 
-inline uint32_t new_standby_token(const options& opts, client& kv) {
+inline uint32_t new_standby_token(const restore_arguments& opts, client& kv) {
   return static_cast<uint32_t>(kv.new_request_id().high % promotion_flag)
-         | promotion_flag >> (opts.archive.promotes ? 0 : 1);
+         | promotion_flag >> (opts.promotes ? 0 : 1);
 }
 
 /// The keyspace's option `standby` is a random token, and the cluster accepts
 /// only writes that carry it. Failures throw `backup_error`.
 class standby_keyspace {
 public:
-  standby_keyspace(const options& opts, client& kv, backup_location& location,
-                   const wire::KeyspaceStatus& here, uint32_t token);
+  standby_keyspace(const restore_arguments& opts, client& kv,
+                   backup_location& location, const wire::KeyspaceStatus& here,
+                   uint32_t token);
 
   /// Takes the keyspace over with a new token. No write of an earlier follower
   /// is applied after that. `saved` has the primary's settings.
@@ -44,7 +45,7 @@ private:
   void advance();
   void apply(const backup_chain& chain) const;
 
-  const options& opts_;
+  const restore_arguments& opts_;
   client& kv_;
   request_options how_;
   point_series series_;

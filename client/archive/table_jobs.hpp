@@ -14,7 +14,7 @@ class table_jobs {
 public:
   table_jobs(archive_context& context, const std::string& keyspace)
     : context_(context), keyspace_(keyspace),
-      tables_(context.opts, context.kv, keyspace) {}
+      tables_(context.opts, context.kv, keyspace, default_in_flight) {}
 
   /// Chooses the points of new jobs, and starts the jobs that are due.
   void poll(keyspace_archiver& points);

@@ -22,22 +22,23 @@ namespace {
 }
 
 /// Sets the keyspace and the ID of `from`.
-ddb::table_record find_source_table(const options& opts, saved_table& from) {
+ddb::table_record find_source_table(const restore_arguments& opts,
+                                    saved_table& from) {
   std::vector<std::pair<std::string, ddb::table_record>> found;
   for (const auto& ks : from.chain.back().keyspaces) {
     from.keyspace = ks.settings.name();
     if (ks.settings.ordered()
         && (!opts.keyspace_given || from.keyspace == opts.request.keyspace))
       for (auto& table : from.all_tables())
-        if (table.name == opts.archive.table)
+        if (table.name == opts.table)
           found.emplace_back(from.keyspace, std::move(table));
   }
   if (found.empty())
     refuse_table(
-      "backup " + from.chain.back().id + " has no table " + opts.archive.table
+      "backup " + from.chain.back().id + " has no table " + opts.table
       + "; if the table was deleted, give an earlier time with --at");
   if (found.size() > 1)
-    refuse_table("several keyspaces have a table " + opts.archive.table
+    refuse_table("several keyspaces have a table " + opts.table
                  + "; select one with --keyspace");
   from.keyspace = found.front().first;
   from.id = found.front().second.schema.id;
@@ -79,13 +80,14 @@ unfinished_table(const live_tables& tables, const ddb::table_record& wanted) {
 
 } // namespace
 
-int run_table_restore(const options& opts, client& kv) {
-  auto name = opts.as.empty() ? opts.archive.table : opts.as;
+int run_table_restore(const restore_arguments& opts, client& kv) {
+  auto name = opts.as.empty() ? opts.table : opts.as;
   if (!ddb::is_table_name(name))
     refuse_table(
       "a table's name has 3 to 255 characters from A-Z a-z 0-9 . _ -");
-  backup_location location{opts};
-  auto chosen = choose_backup(location, opts, &wire::KeyspaceStatus::ordered);
+  backup_location location{opts.location};
+  auto chosen = choose_backup(location, opts, opts.choice,
+                              &wire::KeyspaceStatus::ordered);
   saved_table from{location.store(), chosen.chain, {}};
   auto source = find_source_table(opts, from);
   const auto& newest = chosen.chain.back();
@@ -107,7 +109,7 @@ int run_table_restore(const options& opts, client& kv) {
       code != exits::done)
     return code;
   catch_interrupt();
-  live_tables tables{opts, kv, from.keyspace};
+  live_tables tables{opts, kv, from.keyspace, opts.in_flight};
   auto table = ddb::restored_table(source, name, time_ms);
   if (auto begun = opts.go_on ? unfinished_table(tables, table) : std::nullopt)
     table = *begun;

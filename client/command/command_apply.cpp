@@ -260,7 +260,7 @@ int run_describe(const options& opts, client& kv) {
   failure error{static_cast<errc>(status.code()), status.text()};
   saved_description found;
   if (error.code == errc::none)
-    error = save_description(opts, kv, status, found);
+    error = save_description(opts, kv, status, {}, found);
   if (error.code != errc::none)
     return report("describe", error);
   print(opts.json ? json_text({{"description", found.text}}) + '\n'

@@ -45,8 +45,8 @@ bool can_extend(const backup_chain& chain, const backup_manifest& next) {
 
 class backup_run {
 public:
-  backup_run(const options& opts, client& kv)
-    : opts_(opts), kv_(kv), location_(opts) {}
+  backup_run(const backup_arguments& opts, client& kv)
+    : opts_(opts), kv_(kv), location_(opts.location) {}
 
   void run();
 
@@ -62,7 +62,7 @@ private:
   void tell_cluster() const;
   void summarize() const;
 
-  const options& opts_;
+  const backup_arguments& opts_;
   client& kv_;
   backup_location location_;
   object_store& store_ = location_.store();
@@ -225,18 +225,19 @@ void backup_run::run() {
 
 } // namespace
 
-int run_backup(const options& opts, client& kv) {
+int run_backup(const options& all, client& kv) {
+  const auto& opts = all.backup;
   catch_interrupt();
   try {
-    if (opts.archive.unfollows)
+    if (opts.unfollows)
       announce_points(opts, kv, {});
-    else if (opts.archive.follows)
+    else if (opts.follows)
       run_archiver(opts, kv);
     else
       backup_run{opts, kv}.run();
     return exits::done;
   } catch (const backup_error& error) {
-    if (error.code != errc::none || opts.archive.follows)
+    if (error.code != errc::none || opts.follows)
       return report_failure(opts.command, error);
     return report_failure(
       opts.command,

@@ -19,7 +19,7 @@ namespace {
 class certificate_directory {
 public:
   explicit certificate_directory(const options& opts)
-    : opts_(opts), folder_(opts.directory + '/') {}
+    : opts_(opts), folder_(opts.certs.directory + '/') {}
 
   std::string run() {
     for (auto step : {&certificate_directory::plan_nodes,
@@ -35,7 +35,7 @@ public:
 private:
   std::string plan_nodes() {
     std::string error;
-    for (const auto& x : network::read_node_list(opts_.directory, error))
+    for (const auto& x : network::read_node_list(opts_.certs.directory, error))
       addresses_[x.name] = x.address();
     std::vector<std::string> shared_hosts;
     for (const auto& text : opts_.certs.hosts)

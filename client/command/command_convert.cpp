@@ -346,7 +346,7 @@ bool conversion::copy() {
   announce("copying " + opts_.source + " to " + target_name_);
   auto how = opts_.request;
   how.keyspace = target_name_;
-  record_loader loader{kv_, how, import_mode::insert, opts_.in_flight};
+  record_loader loader{kv_, how, import_mode::insert, default_in_flight};
   auto is_read = scan(source_, [&](backup_row& row) {
     loader.add(std::move(row));
     return loader.counts().failed.empty();

@@ -112,7 +112,7 @@ int export_run::run() {
 
 int run_export(const options& opts, client& kv) {
   if (!opts.file.empty())
-    return export_rdb(opts, kv);
+    return export_rdb(opts.file, opts.request, kv);
   return export_run{opts, kv}.run();
 }
 

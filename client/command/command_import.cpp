@@ -41,13 +41,13 @@ bool is_append_only_file(std::string_view line) {
              && line.find(" seq ") != std::string_view::npos);
 }
 
-import_mode mode_of(const options& opts) {
+import_mode mode_of(const import_arguments& opts) {
   if (opts.overwrite)
     return import_mode::overwrite;
   return opts.skip_acked.empty() ? import_mode::plain : import_mode::resume;
 }
 
-bool has_record_options(const options& opts) {
+bool has_record_options(const import_arguments& opts) {
   return !opts.ack_log.empty() || !opts.skip_acked.empty()
          || !opts.rejects.empty();
 }
@@ -62,7 +62,7 @@ int refuse_record_options() {
 
 class import_run {
 public:
-  import_run(const options& opts, client& kv)
+  import_run(const import_arguments& opts, client& kv)
     : opts_(opts), kv_(kv),
       importer_(kv, opts.request, mode_of(opts), opts.in_flight) {}
 
@@ -90,7 +90,7 @@ private:
   int code(const import_counts& counts) const;
   double seconds() const;
 
-  const options& opts_;
+  const import_arguments& opts_;
   client& kv_;
   /// Of the keyspace. Looked up when a value first depends on it.
   std::optional<bool> is_leaderless_;
@@ -419,7 +419,8 @@ int import_run::run() {
 
 } // namespace
 
-int run_import(const options& opts, client& kv) {
+int run_import(const options& all, client& kv) {
+  const auto& opts = all.import;
   auto is_server = is_server_url(opts.file);
   const auto& mode = opts.migration;
   if (!is_server

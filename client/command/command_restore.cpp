@@ -38,7 +38,8 @@ bool can_lead(const std::string& leaders, const wire::StatusReply& status) {
 
 class restore_run {
 public:
-  restore_run(const options& opts, client& kv) : opts_(opts), kv_(kv) {}
+  restore_run(const restore_arguments& opts, client& kv)
+    : opts_(opts), kv_(kv) {}
 
   int run();
 
@@ -61,12 +62,12 @@ private:
   /// What is to be known of the keyspace in the end, and the exit code.
   int tell(const backup_keyspace& ks, const import_counts& counts) const;
 
-  const options& opts_;
+  const restore_arguments& opts_;
   client& kv_;
   std::string cluster_;
   bool uses_description_ = false;
-  backup_location location_{opts_};
-  chosen_backup chosen_ = choose_backup(location_, opts_);
+  backup_location location_{opts_.location};
+  chosen_backup chosen_ = choose_backup(location_, opts_, opts_.choice);
   const backup_chain& chain_ = chosen_.chain;
   // Of the keyspace that is being restored.
   uint64_t expired_ = 0;
@@ -79,7 +80,8 @@ int restore_run::check_begun(const backup_keyspace& ks) {
   auto begun = note_of(ks).read();
   // A newer one may be of what the first half had brought back.
   // An age selects other points each time.
-  auto is_explicit = !opts_.at.empty() && parse_time(opts_.at, 0) != 0U;
+  auto is_explicit
+    = !opts_.choice.at.empty() && parse_time(opts_.choice.at, 0) != 0U;
   if (!opts_.go_on || is_explicit || begun.empty() || begun == newest)
     return exits::done;
   return stop_restore("keyspace " + name_of(ks)
@@ -120,7 +122,7 @@ int restore_run::fill(const backup_keyspace& ks, import_mode mode) {
   auto awaits_catalog = ks.settings.ordered();
   chain_reader rows{location_.store(),
                     chain_,
-                    {ks.settings.name(), {}, false, opts_.skips_damage}};
+                    {ks.settings.name(), {}, false, opts_.choice.skips_damage}};
   backup_row row;
   for (progress_line progress; !was_interrupted() && rows.next(row);) {
     if (awaits_catalog && core::group_of_key(row.key) == core::catalog_group) {
@@ -179,7 +181,7 @@ int restore_run::tell(const backup_keyspace& ks,
       line += ", as of " + time_text(time->second);
     print(line + '\n');
   }
-  if (!damage_.empty() && !opts_.skips_damage)
+  if (!damage_.empty() && !opts_.choice.skips_damage)
     return stop_restore(
       damage_.front() + ". Use --skip-damaged to restore the undamaged data",
       exits::unavailable);
@@ -232,7 +234,7 @@ std::string restore_run::open_description(description_restore& settings,
 }
 
 int restore_run::run() {
-  if (opts_.at.rfind(table_backups_folder, 0) == 0)
+  if (opts_.choice.at.rfind(table_backups_folder, 0) == 0)
     return stop_restore("this is the backup of one table: name it with --table",
                         exits::usage);
   const auto& newest = chain_.back();
@@ -254,7 +256,7 @@ int restore_run::run() {
   cluster_ = status.cluster();
   note_cluster_clock(status);
   // Before anything is written.
-  description_restore settings{opts_, kv_};
+  description_restore settings{opts_, kv_, description_rules_of(opts_)};
   if (auto error = open_description(settings, status); !error.empty())
     return stop_restore(error, exits::usage);
   restore_target target{opts_, kv_, !uses_description_};
@@ -287,7 +289,8 @@ int restore_run::run() {
   if (!uses_description_)
     return result;
   // A quota could keep --continue from restoring the rest.
-  if (result == exits::done || (opts_.skips_damage && !was_interrupted()))
+  if (result == exits::done
+      || (opts_.choice.skips_damage && !was_interrupted()))
     return std::max(result, settings.finish());
   print_warning("restore",
                 "quotas, ports and users are restored only after all data");
@@ -296,12 +299,13 @@ int restore_run::run() {
 
 } // namespace
 
-int run_restore(const options& opts, client& kv) {
+int run_restore(const options& all, client& kv) {
+  const auto& opts = all.restore;
   try {
-    if (opts.archive.follows || opts.archive.promotes)
+    if (opts.follows || opts.promotes)
       return run_standby(opts, kv);
-    return opts.archive.table.empty() ? restore_run{opts, kv}.run()
-                                      : run_table_restore(opts, kv);
+    return opts.table.empty() ? restore_run{opts, kv}.run()
+                              : run_table_restore(opts, kv);
   } catch (const backup_error& error) {
     return report_failure(opts.command, error);
   } catch (const core::dynamodb::api_error& damage) {

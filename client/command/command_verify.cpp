@@ -37,7 +37,8 @@ std::string damage_in(const std::function<void()>& check) {
 
 class backup_check {
 public:
-  explicit backup_check(const options& opts) : opts_(opts), location_(opts) {}
+  explicit backup_check(const verify_arguments& opts)
+    : opts_(opts), location_(opts.location) {}
 
   int run();
 
@@ -51,8 +52,8 @@ private:
   void add_series(const point_series& series);
   void add_all();
 
-  const options& opts_;
-  bool reads_files_ = !opts_.archive.only_lists;
+  const verify_arguments& opts_;
+  bool reads_files_ = !opts_.only_lists;
   backup_location location_;
   std::optional<progress_line> progress_{std::in_place};
   /// By backup and keyspace, so that a base is read only once.
@@ -187,8 +188,8 @@ void backup_check::add_series(const point_series& series) {
 
 void backup_check::add_all() {
   auto ids = location_.backups();
-  if (parse_time(opts_.at, wall_clock_ms())) {
-    auto chosen = choose_backup(location_, opts_);
+  if (parse_time(opts_.choice.at, wall_clock_ms())) {
+    auto chosen = choose_backup(location_, opts_, opts_.choice);
     return add_backup(chosen.chain.back().id, chosen.chain, {}, true);
   }
   auto newest = ids.empty() ? "" : ids.back();
@@ -199,11 +200,11 @@ void backup_check::add_all() {
       ids.push_back(id);
   }
   for (const auto& id : ids)
-    if (std::string problem; opts_.at.empty() || id == opts_.at) {
+    if (std::string problem; opts_.choice.at.empty() || id == opts_.choice.at) {
       auto chain = location_.chain(id, problem);
-      add_backup(id, chain, problem, id == newest || id == opts_.at);
+      add_backup(id, chain, problem, id == newest || id == opts_.choice.at);
     }
-  if (!opts_.at.empty())
+  if (!opts_.choice.at.empty())
     return;
   std::set<std::string> names;
   for (const auto& name : point_series::keyspaces_in(location_))
@@ -230,9 +231,9 @@ int backup_check::run() {
   progress_.reset();
   if (backups_.empty() && points_.empty()) {
     if (why_none.empty())
-      why_none = "there is no backup " + opts_.at
-                 + (opts_.at.empty() ? "in '" : " in '") + opts_.directory
-                 + "'";
+      why_none = "there is no backup " + opts_.choice.at
+                 + (opts_.choice.at.empty() ? "in '" : " in '")
+                 + opts_.location.directory + "'";
     std::fprintf(stderr,
                  "covey: verify: %s. Run 'covey backup' to create one.\n",
                  why_none.c_str());
@@ -256,7 +257,8 @@ int backup_check::run() {
 
 } // namespace
 
-int run_verify(const options& opts) {
+int run_verify(const options& all) {
+  const auto& opts = all.verify;
   try {
     return backup_check{opts}.run();
   } catch (const backup_error& error) {

@@ -34,8 +34,8 @@ int run(const options& opts) {
     end(opts, run_verify(opts));
   if (opts.command == "certs")
     end(opts, run_certs(opts));
-  if (!opts.table_import.table.empty())
-    end(opts, import_table(opts));
+  if (!opts.import.table_import.table.empty())
+    end(opts, import_table(opts.import));
   using command = int (*)(const options&, client&);
   const std::map<std::string, command> commands{
     {"put", run_put},
@@ -87,7 +87,7 @@ int run(const options& opts) {
   config.data_centre = opts.data_centre;
   config.failover = opts.failover;
   // Slow answers during a promotion must not make its last steps fail.
-  config.hold_back = !opts.archive.promotes;
+  config.hold_back = !opts.restore.promotes;
   // One request does not pay for connections to more nodes. Who waits for a
   // node to go may have begun with that one.
   config.by_slot

@@ -50,16 +50,17 @@ void add_keyspace_command(CLI::App& app, options& out);
 void check_keyspace(const options& out);
 
 /// The options of import for replayed writes.
-void add_migration_options(CLI::App& import, options& out);
+void add_migration_options(CLI::App& import, import_arguments& out);
 
 /// --database and --skip-database of import.
-void add_database_options(CLI::App& import, options& out);
+void add_database_options(CLI::App& import, import_arguments& out);
 
 /// The options of import for DynamoDB's exports. After its other options, which
 /// they exclude.
-void add_table_options(CLI::App& command, options& out);
+void add_table_options(CLI::App& command, import_arguments& out);
 /// Throws CLI::ValidationError.
-void check_table_import(options& out);
+void check_table_import(table_import_options& given,
+                        const network::tls_files& tls);
 
 void add_user_command(CLI::App& app, options& out);
 

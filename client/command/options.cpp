@@ -227,7 +227,7 @@ void add_repair(CLI::App& app, raw_options& raw) {
     ->option_text("A-B");
 }
 
-void add_import(CLI::App& app, options& out, raw_options& raw) {
+void add_import(CLI::App& app, import_arguments& out, raw_options& raw) {
   auto& import = add_command(
     app, "import", "Import JSON Lines, Redis data or a DynamoDB export",
     "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
@@ -364,7 +364,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_if_version(remove, raw);
   add_mergeable_commands(app, out, adders_for(out, raw));
   add_transact(app, out);
-  add_import(app, out, raw);
+  add_import(app, out.import, raw);
   auto& dump
     = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
                   "Example:\n  covey --keyspace users export > users.jsonl");
@@ -494,12 +494,15 @@ void check(options& out, const raw_options& raw) {
   // COVEY_TLS_DIR may name the directory that the command is about to create.
   if (out.command == "certs")
     return;
-  if (!out.secrets_key.empty() && (out.keyspace_given || !out.as.empty()))
+  auto has_secrets_key
+    = !out.backup.secrets_key.empty() || !out.restore.secrets_key.empty();
+  if (has_secrets_key && (out.keyspace_given || !out.restore.as.empty()))
     throw CLI::ValidationError(
       "--secrets-key-file",
       "applies to the whole cluster; omit --keyspace and --as");
-  check_table_import(out);
-  check_cluster_options(out, raw.cluster, !out.table_import.key.id.empty());
+  check_table_import(out.import.table_import, out.tls);
+  check_cluster_options(out, raw.cluster,
+                        !out.import.table_import.key.id.empty());
   if (raw.ttl_s != 0)
     out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
   if (raw.strict)
@@ -531,6 +534,13 @@ void check(options& out, const raw_options& raw) {
   if (!out.more_keys.empty() && (raw.key64 || raw.context))
     throw CLI::ValidationError("KEY",
                                "--key64 and --context require a single key");
+}
+
+void share_common_arguments(options& out) {
+  const common_arguments& given = out;
+  for (auto* part : std::initializer_list<common_arguments*>{
+         &out.backup, &out.restore, &out.verify, &out.import})
+    *part = given;
 }
 
 } // namespace
@@ -565,6 +575,7 @@ std::variant<options, int> parse_options(int argc, const char* const* argv) {
     result.command = app.get_subcommands().front()->get_name();
     result.keyspace_given = app.get_option("--keyspace")->count() > 0;
     check(result, raw);
+    share_common_arguments(result);
   } catch (const CLI::Success& request) {
     app.exit(request, std::cout, std::cerr);
     return 0;

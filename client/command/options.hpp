@@ -2,13 +2,13 @@
 
 #pragma once
 
-#include "covey/client/common/cluster_options.hpp"
+#include "covey/client/archive/archive_arguments.hpp"
+#include "covey/client/common/common_arguments.hpp"
+#include "covey/client/import/import_arguments.hpp"
 #include "covey/core/base/build.hpp"
-#include "covey/core/cluster/access/access_policy.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
 
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -24,35 +24,6 @@ struct scaling_options {
   core::scaling_goals goals;
 };
 
-/// Of an import from a server or from append-only files.
-struct migration_options {
-  /// One for each node; the last one is also that of all further nodes.
-  std::vector<uint16_t> redis_ports;
-  bool follows = false;
-  bool finishes = false;
-  bool verifies = false;
-  bool may_resync = false;
-  /// The user knows that the source has only a part of a Redis Cluster.
-  bool is_one_shard = false;
-  /// Use SCAN and keyspace notifications even if the source allows PSYNC.
-  bool scans = false;
-  network::tls_files source_tls;
-};
-
-/// Of an import of DynamoDB's exports.
-struct table_import_options {
-  /// Empty for any other import.
-  std::string table;
-  /// Of the DynamoDB port. The next two members are its parts.
-  std::string url;
-  node_address address;
-  bool uses_tls = false;
-  /// Empty if the environment has none.
-  core::access_key key;
-  /// Beside `options::file`.
-  std::vector<std::string> more_paths;
-};
-
 struct changes_options {
   /// oldest, now or scan.
   std::string from;
@@ -61,6 +32,7 @@ struct changes_options {
 };
 
 struct certs_options {
+  std::string directory;
   /// As on the command line.
   std::vector<std::string> nodes;
   std::vector<std::string> clients;
@@ -74,56 +46,16 @@ struct apply_options {
   uint32_t wait_s = 60;
 };
 
-struct s3_options {
-  /// Empty members are taken from the environment.
-  std::string endpoint;
-  std::string region;
-  std::string credentials_file;
-  /// The endpoint's host names the bucket, so paths do not.
-  bool is_virtual_host = false;
-};
-
-/// Of backup, restore and verify.
-struct archive_options {
-  s3_options s3;
-  /// Empty: the backups are not encrypted.
-  std::string encryption_key;
-  bool follows = false;
-  bool unfollows = false;
-  bool promotes = false;
-  bool only_lists = false;
-  uint64_t interval_s = 10;
-  uint64_t scan_interval_s = 86'400;
-  /// 0: not given.
-  uint64_t keep_s = 0;
-  /// Even if its value is empty.
-  bool has_at = false;
-  uint32_t memory_mb = 256;
-  /// The only DynamoDB table to restore.
-  std::string table;
-};
-
-struct options : cluster_options {
-  bool json = false;
+/// The whole command line. Only client/command uses this type; the folders
+/// below take `common_arguments` or the arguments of one subcommand.
+struct options : common_arguments {
   std::string client_name;
-  std::string command;
   /// Empty for `ring` without KEY.
   std::string key;
   std::string value;
   bool value_from_stdin = false;
-  // import, export and transact only.
+  // apply, export and transact only.
   std::string file;
-  // import only.
-  size_t in_flight = 512;
-  std::string ack_log;
-  std::string skip_acked;
-  std::string rejects;
-  bool overwrite = false;
-  /// Of an RDB file: the keyspace of each Redis database.
-  std::map<uint64_t, std::string> databases;
-  std::vector<uint64_t> skipped_databases;
-  migration_options migration;
-  table_import_options table_import;
   // export, keys, count and changes only.
   std::string prefix;
   // keys and export only; nothing: all.
@@ -147,10 +79,12 @@ struct options : cluster_options {
   wire::KeyspaceRequest change;
   /// convert: the keyspace to copy; `change` names the new one.
   std::string source;
+  /// convert: --continue was given, so the new keyspace may have keys.
+  bool go_on = false;
   /// empty and remove: --yes was given.
   bool is_sure = false;
   // decommission, remove, weight, cancel and accept-loss; `no_wait` also
-  // import.
+  // keyspace.
   wire::MemberRequest member_change;
   bool no_wait = false;
   // user only. With `value_from_stdin`, the password is still to be read.
@@ -168,36 +102,16 @@ struct options : cluster_options {
   // watch: 0: until it is interrupted. may-stop: how long to wait.
   uint32_t for_s = 0;
   uint32_t silence_ms = 1500;
-  // backup, restore and verify only.
-  std::string directory;
-  /// --keyspace was given: else it is about all of them.
-  bool keyspace_given = false;
-  /// backup: a whole one, not what has changed since the one before.
-  bool full = false;
-  // backup only.
-  uint32_t rate_mb_per_s = 20;
-  /// restore and verify: which backup; empty: the newest, or all.
-  std::string at;
-  /// restore: another name for the keyspace, and another replication for those
-  /// that it adds.
-  std::string as;
-  std::string replication;
-  /// restore and convert: into a keyspace that has keys.
-  bool go_on = false;
-  /// restore: damaged parts of the backup are left out.
-  bool skips_damage = false;
   // autoscale only.
   scaling_options scaling;
   changes_options changes;
   certs_options certs;
   apply_options apply;
-  /// backup and restore: encrypts the users' secrets. Empty: they are left out.
-  std::string secrets_key;
-  /// restore: ignores the backup's description.
-  bool is_data_only = false;
-  /// restore: applies the description even to a cluster that is in use.
-  bool with_description = false;
-  archive_options archive;
+  // `parse_options` copies the common arguments into each of these.
+  backup_arguments backup;
+  restore_arguments restore;
+  verify_arguments verify;
+  import_arguments import;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

@@ -29,12 +29,12 @@ void add_key_file(CLI::App& cmd, const char* name, const char* help,
     ->option_text("FILE");
 }
 
-void add_directory(CLI::App& cmd, options& out) {
+void add_location(CLI::App& cmd, location_arguments& out) {
   cmd
     .add_option("DIR", out.directory, "Backup directory, or s3://BUCKET/PREFIX")
     ->required()
     ->option_text(" ");
-  auto& s3 = out.archive.s3;
+  auto& s3 = out.s3;
   cmd
     .add_option("--s3-endpoint", s3.endpoint,
                 "S3 service (default: $AWS_ENDPOINT_URL_S3)")
@@ -52,17 +52,17 @@ void add_directory(CLI::App& cmd, options& out) {
                "The endpoint's host name includes the bucket");
   add_key_file(cmd, "--encryption-key-file",
                "The backups are encrypted with the first line of FILE",
-               out.archive.encryption_key);
+               out.encryption_key);
 }
 
-void add_secrets_key(CLI::App& cmd, options& out) {
+void add_secrets_key(CLI::App& cmd, std::string& out) {
   add_key_file(
     cmd, "--secrets-key-file",
     "Include passwords and access keys, encrypted with the first line of FILE",
-    out.secrets_key);
+    out);
 }
 
-void add_follow_options(CLI::App& cmd, archive_options& out) {
+void add_follow_options(CLI::App& cmd, backup_arguments& out) {
   auto* follow = cmd.add_flag("--follow", out.follows,
                               "Keep running, and add restore points");
   auto add_time = [&](const char* name, uint64_t& value, const char* help,
@@ -102,7 +102,7 @@ void add_follow_options(CLI::App& cmd, archive_options& out) {
     ->excludes("--full");
 }
 
-void add_restore_modes(CLI::App& cmd, archive_options& out) {
+void add_restore_modes(CLI::App& cmd, restore_arguments& out) {
   auto* table
     = cmd.add_option("--table", out.table, "Restore only this DynamoDB table")
         ->option_text("NAME");
@@ -127,7 +127,7 @@ void add_restore_modes(CLI::App& cmd, archive_options& out) {
     cmd.get_option(flag)->option_text(" ");
 }
 
-void add_restore(CLI::App& app, options& out) {
+void add_restore(CLI::App& app, restore_arguments& out) {
   auto& cmd = add_command(
     app, "restore", "Restore a backup into a cluster",
     "Restores into the original cluster or any other, of any size. Missing "
@@ -137,13 +137,13 @@ void add_restore(CLI::App& app, options& out) {
     "  covey --node new1:7101 restore /backups/covey\n"
     "  covey --keyspace users restore /backups/covey --as users-monday\n"
     "  covey restore s3://backups/prod --table Orders --at 10m");
-  add_directory(cmd, out);
+  add_location(cmd, out.location);
   cmd
-    .add_option("--at", out.at,
+    .add_option("--at", out.choice.at,
                 "A backup's ID, a time such as 2027-01-05T14:03:00Z, or an age "
                 "such as 10m")
     ->each([&out](const std::string&) {
-      out.archive.has_at = true;
+      out.choice.has_at = true;
     })
     ->option_text("WHEN (default: the newest)");
   cmd
@@ -167,9 +167,9 @@ void add_restore(CLI::App& app, options& out) {
     ->option_text("1..10000 (default 512)");
   cmd.add_flag("--continue", out.go_on,
                "Allow non-empty keyspaces and restore only missing keys");
-  cmd.add_flag("--skip-damaged", out.skips_damage,
+  cmd.add_flag("--skip-damaged", out.choice.skips_damage,
                "Skip damaged parts of the backup");
-  add_secrets_key(cmd, out);
+  add_secrets_key(cmd, out.secrets_key);
   cmd
     .add_flag("--data-only", out.is_data_only,
               "Do not restore quotas, ports, caches or users")
@@ -179,12 +179,10 @@ void add_restore(CLI::App& app, options& out) {
       "--with-description", out.with_description,
       "Restore them also with --continue, into a cluster that is in use")
     ->excludes("--data-only");
-  add_restore_modes(cmd, out.archive);
+  add_restore_modes(cmd, out);
 }
 
-} // namespace
-
-void add_backups(CLI::App& app, options& out) {
+void add_backup(CLI::App& app, backup_arguments& out) {
   auto& backup = add_command(
     app, "backup", "Back up all keys in the cluster to a directory or to S3",
     "Reads each key at QUORUM to capture writes "
@@ -198,7 +196,7 @@ void add_backups(CLI::App& app, options& out) {
     "  covey backup /backups/covey\n"
     "  covey backup /backups/covey --full --rate 100\n"
     "  covey backup s3://backups/prod --follow --keep 7d");
-  add_directory(backup, out);
+  add_location(backup, out.location);
   backup.add_flag("--full", out.full,
                   "Take a full backup that does not depend on older backups");
   backup
@@ -206,9 +204,11 @@ void add_backups(CLI::App& app, options& out) {
                 "Maximum read rate in MB/s, to limit the impact on clients")
     ->check(CLI::Range(1u, 100'000u))
     ->option_text("MB (default 20)");
-  add_secrets_key(backup, out);
-  add_follow_options(backup, out.archive);
-  add_restore(app, out);
+  add_secrets_key(backup, out.secrets_key);
+  add_follow_options(backup, out);
+}
+
+void add_verify(CLI::App& app, verify_arguments& out) {
   auto& verify
     = add_command(app, "verify", "List backups and check their integrity",
                   "Reads every backup in DIR and marks valid ones as 'sound'. "
@@ -218,13 +218,21 @@ void add_backups(CLI::App& app, options& out) {
                   "backup is damaged.\n"
                   "Example:\n"
                   "  covey verify /backups/covey");
-  add_directory(verify, out);
+  add_location(verify, out.location);
   verify
-    .add_option("--at", out.at,
+    .add_option("--at", out.choice.at,
                 "Verify only this backup, or what restores this time")
     ->option_text("WHEN");
-  verify.add_flag("--list", out.archive.only_lists,
+  verify.add_flag("--list", out.only_lists,
                   "Only list the backups and restorable times");
+}
+
+} // namespace
+
+void add_backups(CLI::App& app, options& out) {
+  add_backup(app, out.backup);
+  add_restore(app, out.restore);
+  add_verify(app, out.verify);
 }
 
 } // namespace covey::client

@@ -10,7 +10,7 @@ namespace covey::client {
 namespace {
 
 /// Each database may be named once.
-uint64_t new_database(const options& out, const char* option,
+uint64_t new_database(const import_arguments& out, const char* option,
                       const std::string& text) {
   auto parsed = core::to_integer(text);
   if (!parsed || *parsed < 0)
@@ -24,7 +24,7 @@ uint64_t new_database(const options& out, const char* option,
   return number;
 }
 
-void map_database(options& out, const std::string& text) {
+void map_database(import_arguments& out, const std::string& text) {
   auto sign = text.find('=');
   if (sign == std::string::npos || sign + 1 == text.size())
     throw CLI::ValidationError("--database",
@@ -53,7 +53,7 @@ void add_source_tls_options(CLI::App& import, network::tls_files& out) {
 
 } // namespace
 
-void add_migration_options(CLI::App& import, options& out) {
+void add_migration_options(CLI::App& import, import_arguments& out) {
   auto& mode = out.migration;
   import
     .add_option("--redis-port", mode.redis_ports,
@@ -82,13 +82,13 @@ void add_migration_options(CLI::App& import, options& out) {
                   "Server: use SCAN and notifications without trying PSYNC");
   add_source_tls_options(import, mode.source_tls);
   import
-    .add_flag("--no-wait", out.no_wait,
+    .add_flag("--no-wait", mode.no_wait,
               "With --finish: do not contact the server")
     ->needs(finish)
     ->excludes(verify);
 }
 
-void add_database_options(CLI::App& import, options& out) {
+void add_database_options(CLI::App& import, import_arguments& out) {
   using texts = std::vector<std::string>;
   import
     .add_option_function<texts>(

@@ -12,7 +12,7 @@ void add_description_commands(CLI::App& app, options& out) {
     "are kept, so you can run the command again for a new node.\n"
     "Example:\n"
     "  covey certs certs n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
-  certs.add_option("DIR", out.directory, "Certificate directory")
+  certs.add_option("DIR", out.certs.directory, "Certificate directory")
     ->required()
     ->option_text(" ");
   certs.add_option("NODES", out.certs.nodes, "NAME=HOST or NAME=HOST:PORT")

@@ -40,7 +40,7 @@ std::string credential_in(const char* variable) {
 
 } // namespace
 
-void add_table_options(CLI::App& command, options& out) {
+void add_table_options(CLI::App& command, import_arguments& out) {
   auto others = command.get_options([](CLI::Option* x) {
     return x->nonpositional() && !x->check_lname("in-flight")
            && !x->check_lname("help");
@@ -72,14 +72,14 @@ void add_table_options(CLI::App& command, options& out) {
     ->option_text("...");
 }
 
-void check_table_import(options& out) {
-  auto& given = out.table_import;
+void check_table_import(table_import_options& given,
+                        const network::tls_files& tls) {
   if (given.table.empty() && given.url.empty())
     return;
   if (given.table.empty())
     throw CLI::ValidationError("--table", "must not be empty");
   parse_endpoint(given);
-  if (given.uses_tls && out.tls.ca_file.empty())
+  if (given.uses_tls && tls.ca_file.empty())
     throw CLI::ValidationError("--endpoint-url", "https needs --tls-ca");
   given.key = {credential_in("AWS_ACCESS_KEY_ID"),
                credential_in("AWS_SECRET_ACCESS_KEY")};

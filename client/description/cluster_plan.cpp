@@ -61,8 +61,8 @@ std::vector<std::string> user_warnings(const core::epoch& from,
 
 } // namespace
 
-std::optional<cluster_plan> cluster_plan::begin(const options& opts, client& kv,
-                                                failure& error) {
+std::optional<cluster_plan> cluster_plan::begin(const common_arguments& opts,
+                                                client& kv, failure& error) {
   wire::UserRequest request;
   request.set_verb(wire::UserRequest::EXPORT);
   auto reply = kv.manage_users(request, opts.request);
@@ -199,7 +199,7 @@ std::string cluster_plan::set_users(const core::access_policy& wanted) {
 }
 
 failure
-cluster_plan::send(const options& opts, client& kv,
+cluster_plan::send(const common_arguments& opts, client& kv,
                    const std::function<void(const step&)>& on_done) const {
   auto how = opts.request;
   how.timeout = std::max(how.timeout, min_change_timeout);

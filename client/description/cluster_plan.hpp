@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/common/common_arguments.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/description/description.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
@@ -25,8 +25,8 @@ public:
   };
 
   /// Needs the role admin.
-  static std::optional<cluster_plan> begin(const options& opts, client& kv,
-                                           failure& error);
+  static std::optional<cluster_plan> begin(const common_arguments& opts,
+                                           client& kv, failure& error);
 
   cluster_plan(core::epoch current, wire::UserReply::Configuration node);
 
@@ -52,7 +52,7 @@ public:
   std::string set_users(const core::access_policy& wanted);
 
   /// Sends the steps in order until one fails. Calls `on_done` after each.
-  failure send(const options& opts, client& kv,
+  failure send(const common_arguments& opts, client& kv,
                const std::function<void(const step&)>& on_done) const;
 
 private:

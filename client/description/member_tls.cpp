@@ -17,7 +17,7 @@ bool dials_with_tls(const wire::StatusReply& status) {
 
 } // namespace
 
-failure check_members_use_tls(const options& opts, client& kv) {
+failure check_members_use_tls(const common_arguments& opts, client& kv) {
   auto status = kv.status(opts.request);
   if (status.code() != 0)
     return {static_cast<errc>(status.code()), status.text()};

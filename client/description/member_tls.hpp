@@ -2,12 +2,12 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/common/common_arguments.hpp"
 #include "covey/client/common/report.hpp"
 
 namespace covey::client {
 
 /// Access control would cut off a member that connects in plaintext.
-failure check_members_use_tls(const options& opts, client& kv);
+failure check_members_use_tls(const common_arguments& opts, client& kv);
 
 } // namespace covey::client

@@ -66,7 +66,7 @@ void take_saved_rights(const cluster_description& saved,
 }
 
 /// An archiver saves the description after every change of the cluster.
-void warn_of_omission(const options& opts, const std::string& text) {
+void warn_of_omission(const common_arguments& opts, const std::string& text) {
   static std::string last;
   if (std::exchange(last, text) != text)
     print_warning(opts.command, text);
@@ -83,16 +83,17 @@ bool is_replaced(const core::keyspace_option& option,
 
 } // namespace
 
-failure save_description(const options& opts, client& kv,
+failure save_description(const common_arguments& opts, client& kv,
                          const wire::StatusReply& status,
+                         const std::string& secrets_key,
                          saved_description& out) {
   failure error;
-  if (!opts.secrets_key.empty()) {
+  if (!secrets_key.empty()) {
     auto plan = cluster_plan::begin(opts, kv, error);
     if (!plan)
       return error;
-    out.secrets = core::base64_encode(network::seal(
-      core::encode_policy(plan->epoch().access), opts.secrets_key));
+    out.secrets = core::base64_encode(
+      network::seal(core::encode_policy(plan->epoch().access), secrets_key));
   }
   wire::UserRequest request;
   wire::UserReply users;
@@ -136,14 +137,13 @@ std::string description_restore::open(const saved_description& saved) {
     return "cannot read the backup's description (" + errors.lines.front()
            + "); upgrade covey, or add --data-only";
   has_sealed_secrets_ = !saved.secrets.empty();
-  if (opts_.secrets_key.empty())
+  if (rules_.secrets_key.empty())
     return {};
   if (!has_sealed_secrets_)
     return std::string{"the backup has no secrets; omit --secrets-key-file"}
-           + (opts_.archive.promotes ? ""
-                                     : ", or choose another backup with --at");
+           + (rules_.promotes ? "" : ", or choose another backup with --at");
   if (auto bytes = network::unseal(
-        core::base64_decode(saved.secrets).value_or(""), opts_.secrets_key))
+        core::base64_decode(saved.secrets).value_or(""), rules_.secrets_key))
     secrets_ = core::decode_policy(*bytes);
   return secrets_ ? ""
                   : "the key does not decrypt the backup's secrets; use the "
@@ -181,7 +181,7 @@ void description_restore::plan_keyspace(const std::string& name,
       wanted.options.erase(option.key);
   auto& port = wanted.options["serves"].value;
   for (const auto& other : plan.epoch().keyspaces)
-    if (!port.empty() && other.serves == port && !opts_.with_description
+    if (!port.empty() && other.serves == port && !rules_.with_description
         && other.standby == 0 && wanted_.keyspaces.count(other.name) == 0)
       print_warning("restore",
                     "keyspace " + other.name
@@ -216,9 +216,9 @@ void description_restore::plan_users(cluster_plan& plan) const {
   const auto current = plan.epoch().access;
   auto next = current;
   if (secrets_)
-    restore_secrets(*secrets_, opts_.with_description || opts_.archive.promotes,
+    restore_secrets(*secrets_, rules_.with_description || rules_.promotes,
                     next);
-  if (opts_.archive.promotes)
+  if (rules_.promotes)
     take_saved_rights(wanted_, next);
   std::string skipped;
   std::string locked;
@@ -294,7 +294,7 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
                 "the data is restored, but not all quotas, ports and users: "
                   + to_string(error.code) + ": " + error.text
                   + "; an administrator can repeat the command with "
-                  + (opts_.archive.promotes ? "" : "--continue ")
+                  + (rules_.promotes ? "" : "--continue ")
                   + "--with-description");
   // Restoring data has never needed the role admin.
   return error.code == errc::permission_denied && !secrets_

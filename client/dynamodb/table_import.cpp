@@ -25,7 +25,7 @@ std::string shown_path(std::string_view path) {
   return path == "-" ? "stdin" : std::string{path};
 }
 
-dynamodb_endpoint endpoint_of(const options& opts) {
+dynamodb_endpoint endpoint_of(const import_arguments& opts) {
   const auto& given = opts.table_import;
   return {given.address,
           given.uses_tls
@@ -36,7 +36,7 @@ dynamodb_endpoint endpoint_of(const options& opts) {
 
 class table_import {
 public:
-  explicit table_import(const options& opts)
+  explicit table_import(const import_arguments& opts)
     : opts_(opts), table_{endpoint_of(opts), opts.table_import.table},
       loader_(table_, opts.in_flight, [this](const batch_outcome& x) {
         accept(x);
@@ -56,7 +56,7 @@ private:
   void print_json() const;
   int summarize();
 
-  const options& opts_;
+  const import_arguments& opts_;
   target_table table_;
   item_loader loader_;
   import_report report_;
@@ -221,7 +221,7 @@ int table_import::run(const export_listing& listing) {
 
 } // namespace
 
-int import_table(const options& opts) {
+int import_table(const import_arguments& opts) {
   auto paths = opts.table_import.more_paths;
   paths.insert(paths.begin(), opts.file);
   auto listing = list_export_files(paths);

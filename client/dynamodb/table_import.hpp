@@ -2,11 +2,11 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/import/import_arguments.hpp"
 
 namespace covey::client {
 
 /// Uses only the DynamoDB port. Returns the exit code.
-int import_table(const options& opts);
+int import_table(const import_arguments& opts);
 
 } // namespace covey::client

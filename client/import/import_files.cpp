@@ -31,7 +31,7 @@ bool is_file(const std::string& path, const std::string& other) {
 }
 
 /// The first import of a series: its log of acknowledgements will be written.
-bool begins_log(const options& opts) {
+bool begins_log(const import_arguments& opts) {
   std::error_code ignored;
   return !opts.ack_log.empty() && !fs::exists(opts.skip_acked, ignored)
          && fs::weakly_canonical(opts.skip_acked, ignored)
@@ -58,7 +58,7 @@ bool import_files::open_input(const std::string& path, std::string& why) {
   return true;
 }
 
-bool import_files::open(const options& opts, std::string& why) {
+bool import_files::open(const import_arguments& opts, std::string& why) {
   if (!open_input(opts.file, why))
     return false;
   struct stat read {};

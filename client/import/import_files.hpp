@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
 #include "covey/client/import/ack_log.hpp"
+#include "covey/client/import/import_arguments.hpp"
 
 #include <cstdio>
 #include <memory>
@@ -21,7 +21,7 @@ public:
   /// Opens what `opts` names. Nothing is written to before all that is read is
   /// there, nor to any of that. False if it cannot, with the reason in `why`,
   /// and what to do about it.
-  bool open(const options& opts, std::string& why);
+  bool open(const import_arguments& opts, std::string& why);
 
   /// What is imported.
   int input = -1;

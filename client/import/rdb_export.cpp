@@ -68,9 +68,10 @@ private:
 
 class rdb_export {
 public:
-  rdb_export(const options& opts, client& kv,
+  rdb_export(const std::string& file, const request_options& how, client& kv,
              const wire::KeyspaceStatus& keyspace)
-    : opts_(opts), kv_(kv), keyspace_(keyspace), folder_(opts.file + ".parts"),
+    : file_(file), how_(how), kv_(kv), keyspace_(keyspace),
+      folder_(file + ".parts"),
       ranges_(std::max(min_ranges, keyspace.partitions())) {}
 
   int run();
@@ -101,7 +102,8 @@ private:
     return code_ != exits::done;
   }
 
-  const options& opts_;
+  const std::string& file_;
+  const request_options& how_;
   client& kv_;
   const wire::KeyspaceStatus& keyspace_;
   std::string folder_;
@@ -132,7 +134,7 @@ void rdb_export::write_range(uint32_t range, partition_snapshots* snapshots) {
     return fail_on("create", path);
   auto slots = static_cast<uint32_t>(core::slot_count) / ranges_;
   record_scan pages{kv_,
-                    {opts_.request, slot_rule_of(keyspace_), range * slots,
+                    {how_, slot_rule_of(keyspace_), range * slots,
                      (range + 1) * slots, snapshots},
                     [this] {
                       return is_stopped();
@@ -163,7 +165,7 @@ void rdb_export::read_ranges() {
                  ranges_done_.load(), ranges_);
   std::optional<partition_snapshots> snapshots;
   if (is_linearizable(keyspace_))
-    snapshots.emplace(kv_, opts_.request, keyspace_);
+    snapshots.emplace(kv_, how_, keyspace_);
   auto is_terminal = ::isatty(STDERR_FILENO) == 1;
   std::atomic<size_t> next{0};
   std::vector<std::thread> threads(workers);
@@ -204,7 +206,7 @@ void rdb_export::join_ranges() {
       return fail_on("read", path_of(i));
   }
   append(core::rdb::file_footer(checksum));
-  publish(file.get(), path, opts_.file);
+  publish(file.get(), path, file_);
 }
 
 int rdb_export::run() {
@@ -213,7 +215,7 @@ int rdb_export::run() {
   if (lock < 0)
     fail_on("create", folder_);
   else if (::flock(lock, LOCK_EX | LOCK_NB) != 0)
-    fail("another export is writing '" + opts_.file + "'");
+    fail("another export is writing '" + file_ + "'");
   if (!is_stopped())
     read_ranges();
   if (!is_stopped())
@@ -225,32 +227,32 @@ int rdb_export::run() {
   }
   if (lock >= 0)
     ::close(lock);
-  auto line
-    = code_ == exits::done
-        ? "wrote keyspace " + keyspace_.name() + " to '" + opts_.file + "'"
-        : "stopped: " + error_ + ". Repeat the command to resume";
+  auto line = code_ == exits::done
+                ? "wrote keyspace " + keyspace_.name() + " to '" + file_ + "'"
+                : "stopped: " + error_ + ". Repeat the command to resume";
   std::fprintf(stderr, "covey: export: %s.\n", for_terminal(line).c_str());
   return code_;
 }
 
 } // namespace
 
-int export_rdb(const options& opts, client& kv) {
+int export_rdb(const std::string& file, const request_options& how,
+               client& kv) {
   std::error_code ignored;
-  if (auto found = std::filesystem::symlink_status(opts.file, ignored);
-      opts.file == "-" || (exists(found) && !is_regular_file(found)))
+  if (auto found = std::filesystem::symlink_status(file, ignored);
+      file == "-" || (exists(found) && !is_regular_file(found)))
     return report_not_written(
       "export", "--rdb needs the path of a regular file", exits::usage);
-  auto status = kv.describe(opts.request);
+  auto status = kv.describe(how);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report("export", {code, status.text(), false, false});
-  const auto* keyspace = find_keyspace(status, opts.request.keyspace);
+  const auto* keyspace = find_keyspace(status, how.keyspace);
   if (keyspace == nullptr)
-    return report(
-      "export", {errc::unknown_keyspace, opts.request.keyspace, false, false});
+    return report("export",
+                  {errc::unknown_keyspace, how.keyspace, false, false});
   note_cluster_clock(status);
   catch_interrupt();
-  return rdb_export{opts, kv, *keyspace}.run();
+  return rdb_export{file, how, kv, *keyspace}.run();
 }
 
 } // namespace covey::client

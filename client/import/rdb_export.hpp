@@ -3,12 +3,12 @@
 #pragma once
 
 #include "covey/client.hpp"
-#include "covey/client/command/options.hpp"
 
 namespace covey::client {
 
-/// Writes `opts.file`. Finished ranges of slots are kept beside it until the
-/// file is complete, so a repeated export resumes. Returns the exit code.
-int export_rdb(const options& opts, client& kv);
+/// Writes the keyspace of `how` to `file`, and returns the exit code. Finished
+/// ranges of slots are kept beside the file until it is complete, so a repeated
+/// export resumes.
+int export_rdb(const std::string& file, const request_options& how, client& kv);
 
 } // namespace covey::client

@@ -11,7 +11,7 @@ namespace covey::client {
 
 namespace {
 
-database_map::mapping mapping_of_options(const options& opts) {
+database_map::mapping mapping_of_options(const import_arguments& opts) {
   database_map::mapping result{
     opts.databases,
     {opts.skipped_databases.begin(), opts.skipped_databases.end()},
@@ -60,8 +60,8 @@ std::map<uint64_t, const wire::KeyspaceStatus*> database_map::all() const {
   return result;
 }
 
-std::optional<database_map> map_databases(const options& opts, client& kv,
-                                          int& exit_code) {
+std::optional<database_map> map_databases(const import_arguments& opts,
+                                          client& kv, int& exit_code) {
   auto status = kv.describe(opts.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none) {
     exit_code = report(opts.command,

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/import/import_arguments.hpp"
 #include "covey/client/migration/import_report.hpp"
 #include "covey/core/cluster/ring/eviction_policy.hpp"
 #include "covey/core/redis/migration/database_mapping.hpp"
@@ -43,7 +43,7 @@ private:
 };
 
 /// Nothing, after a line on stderr, if the cluster cannot be described.
-std::optional<database_map> map_databases(const options& opts, client& kv,
-                                          int& exit_code);
+std::optional<database_map> map_databases(const import_arguments& opts,
+                                          client& kv, int& exit_code);
 
 } // namespace covey::client

@@ -45,7 +45,7 @@ struct redis_file {
 
 class file_import {
 public:
-  file_import(const options& opts, client& kv, const database_map& map,
+  file_import(const import_arguments& opts, client& kv, const database_map& map,
               std::vector<redis_file> files)
     : opts_(opts), kv_(kv), map_(map), files_(std::move(files)),
       target_(opts, kv, map, report_) {}
@@ -63,7 +63,7 @@ private:
   bool prepare_replay();
   int summarize();
 
-  const options& opts_;
+  const import_arguments& opts_;
   client& kv_;
   const database_map& map_;
   std::vector<redis_file> files_;
@@ -255,7 +255,7 @@ int file_import::run(bool accepts_base) {
   return summarize();
 }
 
-int import_files_of_redis(const options& opts, client& kv,
+int import_files_of_redis(const import_arguments& opts, client& kv,
                           std::vector<redis_file> files, bool accepts_base) {
   auto code = exits::done;
   auto map = map_databases(opts, kv, code);
@@ -274,7 +274,8 @@ bool is_append_only_directory(const std::string& path) {
                   == ".aof.manifest");
 }
 
-int import_redis_file(const options& opts, client& kv, rdb_source& source) {
+int import_redis_file(const import_arguments& opts, client& kv,
+                      rdb_source& source) {
   if (is_part_of_directory(opts.file))
     return report_not_written("import",
                               "this is one file of an append-only directory; "
@@ -284,7 +285,7 @@ int import_redis_file(const options& opts, client& kv, rdb_source& source) {
                                has_only_empty_increments(opts.file));
 }
 
-int import_append_only_directory(const options& opts, client& kv) {
+int import_append_only_directory(const import_arguments& opts, client& kv) {
   append_only_files opened;
   if (auto why = opened.open(opts.file); !why.empty())
     return report_not_written("import", why, exits::usage);

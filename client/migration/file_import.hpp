@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/import/import_arguments.hpp"
 #include "covey/client/migration/rdb_source.hpp"
 
 namespace covey::client {
@@ -11,7 +11,8 @@ namespace covey::client {
 bool is_append_only_directory(const std::string& path);
 
 // Both return the exit code.
-int import_redis_file(const options& opts, client& kv, rdb_source& source);
-int import_append_only_directory(const options& opts, client& kv);
+int import_redis_file(const import_arguments& opts, client& kv,
+                      rdb_source& source);
+int import_append_only_directory(const import_arguments& opts, client& kv);
 
 } // namespace covey::client

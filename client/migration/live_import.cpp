@@ -14,7 +14,7 @@ namespace {
 
 class live_import {
 public:
-  live_import(const options& opts, client& kv, const database_map& map,
+  live_import(const import_arguments& opts, client& kv, const database_map& map,
               redis_endpoint source)
     : opts_(opts), target_(opts, kv, map, report_),
       loader_(opts, kv, map, report_, &target_), context_{opts.migration,
@@ -37,7 +37,7 @@ private:
   void finish();
   int summarize(bool has_finished);
 
-  const options& opts_;
+  const import_arguments& opts_;
   import_report report_;
   replay_target target_;
   snapshot_loader loader_;
@@ -149,7 +149,7 @@ void live_import::finish() {
         return x.slots == core::migration::moved_slots;
       }))
     add_gap("keys of the slots that have moved");
-  if (opts_.no_wait
+  if (opts_.migration.no_wait
       && std::any_of(shards.begin(), shards.end(), [](const auto& x) {
            return x.is_scanned();
          }))
@@ -158,7 +158,7 @@ void live_import::finish() {
     add_gap("the keys or writes that were named as not stored");
   if (source_.is_writable_replica)
     add_gap("any writes that clients have sent to the replica itself");
-  if (has_writers_ || opts_.no_wait
+  if (has_writers_ || opts_.migration.no_wait
       || target_.state().phase == phase::finishing)
     add_gap("any writes since the import last read the source");
   report_.say("covey: import: restoring expiry times. Do not use covey yet.");
@@ -212,15 +212,16 @@ int live_import::run() {
     report_.stop("the import has begun to finish, and replays no more writes; "
                  "use --finish, or empty its keyspaces to start again",
                  exits::usage);
-  if (opts_.no_wait && found.value_or(phase::copying) == phase::copying)
+  if (opts_.migration.no_wait
+      && found.value_or(phase::copying) == phase::copying)
     report_.stop("there is no complete copy to finish", exits::usage);
   // A wrong source must not stop the process that follows the right one.
-  if (found != phase::finishing && !opts_.no_wait && report_.ok())
+  if (found != phase::finishing && !opts_.migration.no_wait && report_.ok())
     source_.survey();
   if (report_.ok())
     target_.take_over();
   auto is_finishing = target_.state().phase == phase::finishing;
-  if (report_.ok() && !is_finishing && !opts_.no_wait)
+  if (report_.ok() && !is_finishing && !opts_.migration.no_wait)
     replicate();
   auto finishes = is_finishing || is_single_copy || mode.finishes;
   if (finishes && report_.ok())
@@ -237,7 +238,7 @@ bool is_server_url(const std::string& argument) {
          && (scheme.rfind("redis", 0) == 0 || scheme.rfind("valkey", 0) == 0);
 }
 
-int import_server(const options& opts, client& kv) {
+int import_server(const import_arguments& opts, client& kv) {
   std::string why;
   auto source = parse_redis_url(opts.file, opts.migration.source_tls, why);
   if (!source)

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/import/import_arguments.hpp"
 
 namespace covey::client {
 
@@ -10,6 +10,6 @@ namespace covey::client {
 bool is_server_url(const std::string& argument);
 
 /// Returns the exit code.
-int import_server(const options& opts, client& kv);
+int import_server(const import_arguments& opts, client& kv);
 
 } // namespace covey::client

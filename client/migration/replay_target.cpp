@@ -94,7 +94,7 @@ bool note_refusals(std::vector<core::migration::replayed_write>& writes,
 
 } // namespace
 
-replay_target::replay_target(const options& opts, client& kv,
+replay_target::replay_target(const import_arguments& opts, client& kv,
                              const database_map& map, import_report& report)
   : port(opts, kv, report), opts_(opts), kv_(kv), map_(map), report_(report) {
   // The highest bit gives the number 19 digits.

@@ -15,8 +15,8 @@ public:
   using marker = core::migration::import_marker;
 
   /// The arguments outlive this object.
-  replay_target(const options& opts, client& kv, const database_map& map,
-                import_report& report);
+  replay_target(const import_arguments& opts, client& kv,
+                const database_map& map, import_report& report);
 
   /// Looks for an unfinished import, and changes nothing. Stops the import if
   /// the options do not fit the data that is there.
@@ -97,7 +97,7 @@ private:
   /// Returns false if no key was held.
   bool release_expiry(const keyspace& in);
 
-  const options& opts_;
+  const import_arguments& opts_;
   client& kv_;
   const database_map& map_;
   import_report& report_;

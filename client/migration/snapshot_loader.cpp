@@ -8,7 +8,7 @@
 
 namespace covey::client {
 
-snapshot_loader::snapshot_loader(const options& opts, client& kv,
+snapshot_loader::snapshot_loader(const import_arguments& opts, client& kv,
                                  const database_map& map, import_report& report,
                                  replay_target* replay)
   : opts_(opts), kv_(kv), map_(map), report_(report), replay_(replay) {}

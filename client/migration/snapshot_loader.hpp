@@ -16,8 +16,9 @@ class snapshot_loader final : public core::rdb::file_visitor {
 public:
   /// The arguments outlive the loader. With a `replay`, for which writes will
   /// follow, it claims each keyspace and holds back expiry.
-  snapshot_loader(const options& opts, client& kv, const database_map& map,
-                  import_report& report, replay_target* replay);
+  snapshot_loader(const import_arguments& opts, client& kv,
+                  const database_map& map, import_report& report,
+                  replay_target* replay);
 
   /// Reads a snapshot, waits for its writes, and returns what is wrong with it,
   /// if anything. The source of `in` must call `supervise` while it waits.
@@ -68,7 +69,7 @@ private:
   bool open(uint64_t database);
   import_counts totals() const;
 
-  const options& opts_;
+  const import_arguments& opts_;
   client& kv_;
   const database_map& map_;
   import_report& report_;

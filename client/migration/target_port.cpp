@@ -29,7 +29,8 @@ std::vector<std::string> keys_of_page(core::reply page, std::string& cursor) {
   return result;
 }
 
-target_port::target_port(const options& opts, client& kv, import_report& report)
+target_port::target_port(const import_arguments& opts, client& kv,
+                         import_report& report)
   : opts_(opts), kv_(kv), report_(report), connection_(port_timeout) {
   const auto& ports = opts.migration.redis_ports;
   auto tls = network::make_tls_context(opts.tls, network::tls_role::client);

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/command/options.hpp"
+#include "covey/client/import/import_arguments.hpp"
 #include "covey/client/migration/import_report.hpp"
 #include "covey/client/migration/redis_connection.hpp"
 
@@ -13,7 +13,7 @@ public:
   using replies = std::vector<core::reply>;
 
   /// The arguments outlive this object. Connects at the first use.
-  target_port(const options& opts, client& kv, import_report& report);
+  target_port(const import_arguments& opts, client& kv, import_report& report);
 
   /// The number with which SELECT reaches the keyspace. Finding it also proves
   /// that the port belongs to this cluster. Nothing if the import has stopped.
@@ -38,7 +38,7 @@ private:
   /// Returns false, and disconnects, if the attempt has to be repeated.
   bool is_settled(const core::reply& x);
 
-  const options& opts_;
+  const import_arguments& opts_;
   client& kv_;
   import_report& report_;
   std::vector<redis_endpoint> nodes_;

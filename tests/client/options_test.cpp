@@ -230,6 +230,23 @@ CAF_TEST(a watch is of all members until it is interrupted unless bounded) {
   CAF_CHECK(parsed({"watch", "--once"}).watch_once);
 }
 
+CAF_TEST(large subcommands get their own and the common arguments) {
+  auto backup = parsed({"backup", "b", "--full", "--keyspace", "k"}).backup;
+  CAF_CHECK_EQUAL(backup.location.directory, "b");
+  CAF_CHECK(backup.full && backup.keyspace_given);
+  CAF_CHECK_EQUAL(backup.request.keyspace, "k");
+  auto restore = parsed({"--json", "restore", "b", "--at", "10m"}).restore;
+  CAF_CHECK_EQUAL(restore.choice.at, "10m");
+  CAF_CHECK(restore.json && !restore.keyspace_given);
+  auto verify = parsed({"verify", "b", "--list"}).verify;
+  CAF_CHECK(verify.only_lists);
+  CAF_CHECK_EQUAL(verify.command, "verify");
+  auto load = parsed({"import", "f", "--timeout-ms", "7", "--strict"}).import;
+  CAF_CHECK_EQUAL(load.file, "f");
+  CAF_CHECK(load.request.timeout == std::chrono::milliseconds{7});
+  CAF_CHECK(load.request.quorum == core::quorum_kind::strict);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace options_test

@@ -1,0 +1,97 @@
+// The arguments of covey backup, restore and verify.
+
+#pragma once
+
+#include "covey/client/common/common_arguments.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace covey::client {
+
+struct s3_options {
+  /// Empty members are taken from the environment.
+  std::string endpoint;
+  std::string region;
+  std::string credentials_file;
+  /// The endpoint's host names the bucket, so paths do not.
+  bool is_virtual_host = false;
+};
+
+/// Where the backups are stored.
+struct location_arguments {
+  /// A path, or s3://BUCKET/PREFIX.
+  std::string directory;
+  s3_options s3;
+  /// Empty if the backups are not encrypted.
+  std::string encryption_key;
+};
+
+/// Which backup or restore point to read.
+struct choice_arguments {
+  /// A backup's ID, a time or an age. If this is empty, restore reads the
+  /// newest backup, and verify reads all backups.
+  std::string at;
+  /// Whether restore was given --at, even with an empty value.
+  bool has_at = false;
+  /// Leave out the damaged parts of the backup instead of failing.
+  bool skips_damage = false;
+};
+
+struct backup_arguments : common_arguments {
+  location_arguments location;
+  /// Take a full backup even if an incremental one is possible.
+  bool full = false;
+  uint32_t rate_mb_per_s = 20;
+  /// Encrypts the users' secrets. Without a key, the secrets are left out.
+  std::string secrets_key;
+  /// Only tell the cluster to expect no more points.
+  bool unfollows = false;
+
+  /// Run as an archiver. The remaining members apply only to an archiver.
+  bool follows = false;
+  /// The time between the points of a linearizable keyspace.
+  uint64_t interval_s = 10;
+  /// The time between the scans of any other keyspace.
+  uint64_t scan_interval_s = 86'400;
+  /// How long points stay restorable, or 0 if --keep was not given.
+  uint64_t keep_s = 0;
+  /// The memory for the changed keys of one keyspace.
+  uint32_t memory_mb = 256;
+};
+
+struct restore_arguments : common_arguments {
+  location_arguments location;
+  choice_arguments choice;
+  /// The new name of the keyspace or table. Empty keeps the saved name.
+  std::string as;
+  /// The replication of created keyspaces. Empty keeps the saved replication.
+  std::string replication;
+  size_t in_flight = default_in_flight;
+  /// --continue: accept a keyspace that has keys, and add the missing ones.
+  bool go_on = false;
+
+  /// Decrypts the users' secrets. Without a key, the secrets are left out.
+  std::string secrets_key;
+  /// Ignore the backup's description.
+  bool is_data_only = false;
+  /// Apply the description even to a cluster that is in use.
+  bool with_description = false;
+
+  // At most one of these three modes is set.
+  /// The only DynamoDB table to restore.
+  std::string table;
+  /// Make the cluster a standby, and keep applying new points.
+  bool follows = false;
+  /// Apply the newest point to a standby, and admit clients.
+  bool promotes = false;
+};
+
+struct verify_arguments : common_arguments {
+  location_arguments location;
+  choice_arguments choice;
+  /// List the backups without reading their data files.
+  bool only_lists = false;
+};
+
+} // namespace covey::client
