@@ -1,6 +1,7 @@
 #include "covey/mergeable.hpp"
 
 #include "covey/client/client_impl.hpp"
+#include "covey/client/error_text.hpp"
 #include "covey/core/base/text.hpp"
 #include "covey/core/values/collection.hpp"
 #include "covey/core/values/reply.hpp"
@@ -80,13 +81,10 @@ result edit::to_result(wire::PutReply reply) const {
 
 void edit::interpret(result& r) const {
   r.applied = r.ok() && (r.number != 0 || !zero_means_unapplied_);
-  if (r.code != errc::bad_message)
-    return;
-  auto word = r.text.substr(0, r.text.find(' ') + 1);
-  if (word == "WRONGTYPE ")
-    r.text = std::string{"the key holds a value that is not a "} + type_;
-  else if (word == "ERR ")
-    r.text.erase(0, word.size());
+  if (auto refusal = parse_value_refusal(r.code, r.text))
+    r.text = refusal->is_wrong_type
+               ? std::string{"the key holds a value that is not a "} + type_
+               : refusal->reason;
 }
 
 typed_value::typed_value(const std::vector<std::string>& values) {

@@ -5,6 +5,7 @@
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/error_text.hpp"
 #include "covey/core/base/base64.hpp"
 
 #include <cerrno>
@@ -31,14 +32,6 @@ bool read_stdin(std::string& out) {
   return std::ferror(stdin) == 0;
 }
 
-/// The value that a key has forbids what was asked for, and the node says why,
-/// as it does to clients of Redis.
-bool forbids(const result& r) {
-  return r.code == errc::bad_message
-         && (r.text.compare(0, 4, "ERR ") == 0
-             || r.text.compare(0, 10, "WRONGTYPE ") == 0);
-}
-
 /// False if the node does not respond.
 bool has_mergeable_policy(const options& opts, client& kv) {
   auto status = kv.describe(opts.request);
@@ -58,9 +51,8 @@ void print_value(const options& opts, client& kv, const result& r) {
 }
 
 int finish_write(const options& opts, const std::string& key, const result& r) {
-  if (forbids(r))
-    return report_not_written(opts.command, r.text.substr(r.text.find(' ') + 1),
-                              exits::rejected);
+  if (auto refusal = parse_value_refusal(r.code, r.text))
+    return report_not_written(opts.command, refusal->reason, exits::rejected);
   if (!r.ok())
     return report(opts.command, {r.code, r.text, true, r.maybe_written});
   if (!opts.json)

@@ -6,6 +6,7 @@
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/client/description/member_tls.hpp"
+#include "covey/client/error_text.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/network/password.hpp"
 
@@ -143,8 +144,7 @@ int run_user(const options& opts, client& kv) {
         problem.code != errc::none)
       return report("user", problem);
   auto reply = kv.manage_users(request, opts.request);
-  if (reply.code() != 0
-      && reply.text().find("unexpected_message") != std::string::npos)
+  if (reply.code() != 0 && is_unknown_request(reply.text()))
     return report("user", {errc::change_refused,
                            "the node is too old to have users; upgrade it"});
   if (reply.code() != 0)

@@ -1,5 +1,7 @@
 #include "covey/client/common/report.hpp"
 
+#include "covey/client/error_text.hpp"
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -16,27 +18,6 @@ bool note(bool written) {
   if (!written && first_error == 0)
     first_error = errno;
   return written;
-}
-
-/// Linearizable keyspaces and changes to the cluster need a majority at every
-/// consistency level.
-bool lacks_majority(const failure& f) {
-  return f.code == errc::unavailable
-         && (f.text.find("majority") != std::string::npos
-             || f.text.find("voting members") != std::string::npos);
-}
-
-/// Errors that say what to do themselves, and
-/// for which the usual advice for their code is wrong.
-bool has_own_advice(const failure& f) {
-  auto mentions = [&f](const char* words) {
-    return f.text.find(words) != std::string::npos;
-  };
-  return (f.code == errc::bad_message && mentions("'covey keyspace "))
-         || (f.code == errc::behind && mentions("read the key again"))
-         || (f.code == errc::unavailable && mentions("the key's slot"))
-         || ((f.code == errc::value_too_large || f.code == errc::bad_message)
-             && mentions("a keyspace with the policy"));
 }
 
 } // namespace
@@ -152,8 +133,9 @@ std::string error_line(const std::string& command, const failure& f) {
     line += f.maybe_written
               ? "; the write may have been applied: read the key to check"
               : "; nothing was written";
-  line += lacks_majority(f) || has_own_advice(f) ? "."
-                                                 : ". " + advice(f.code) + '.';
+  line += lacks_majority(f.code, f.text) || has_own_advice(f.code, f.text)
+            ? "."
+            : ". " + advice(f.code) + '.';
   for (auto& c : line)
     if (c == '\n' || c == '\r')
       c = ' ';
