@@ -128,15 +128,11 @@ grep -rnE '"-?(MISCONF|OOM |READONLY)' core actors messages storage runtime \
 # Nothing else searches the text of an error.
 grep -rnE '[.>]text\.(r?find|compare)\([^'"'"']|[.>]text\.substr\(.*[=!]=' core actors messages runtime \
   | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp' && bad=1
+# In the client, only error_text.cpp does. key_reader.cpp reads the replies of a Redis server.
+grep -rnE '[.>]text(\(\))?\.(r?find|compare|substr)\(|[.>]text(\(\))? *[=!]= *"' client \
+  | grep -vE '^client/(error_text|migration/key_reader)[.]cpp' && bad=1
 # Every request ends in end_request.
 grep -rnE 'latencies->add\(|\.latency\.add\(' actors runtime | grep -v '^actors/node/request_latencies' && bad=1
-
-for folder in core/*/ actors/*/; do
-  case "$ruled " in
-    *" $folder "*) ;;
-    *) echo "$folder has no rule; add one to $0" && bad=1 ;;
-  esac
-done
 
 find core actors runtime client storage messages bench tests -type f -not -path '*/node_modules/*' \
   -not -name '*.pyc' -printf '%h\n' | sort | uniq -c \
@@ -147,7 +143,25 @@ api='(client|feed|mergeable|scanner|transaction|watcher|messages)\.hpp"'
 allow client            "(core|messages|client)/|$api"                'wiredtiger|spdlog|openssl'
 allow client/connection '(core|messages|client/connection)/'          'CLI|nlohmann'
 allow client/router     '(core|messages|client/(connection|router))/' 'CLI|nlohmann'
-grep -HnE '#include ("covey/client/(command|import)/|<CLI|<nlohmann)' client/*.?pp client/api/*.hpp && bad=1
+library='(core|messages|client/(connection|feed|router))/|client/[^/]*"|'"$api"
+allow client/api        "$library" 'CLI|nlohmann'
+allow client/feed       "$library" 'CLI|nlohmann'
+grep -HnE '^#include ("|<CLI|<nlohmann)' client/*.?pp | grep -vE "#include \"covey/($library)" && bad=1
+
+# The folders of the command, from the bottom up. Each includes only the library, itself and the
+# folders before it. Only client/command can therefore use `options`, the whole command line.
+below=$library
+for layer in common backup import migration dynamodb description archive command; do
+  below="$below|client/$layer/"
+  allow client/$layer "$below" ''
+done
+
+for folder in core/*/ actors/*/ client/*/; do
+  case "$ruled " in
+    *" $folder "*) ;;
+    *) echo "$folder has no rule; add one to $0" && bad=1 ;;
+  esac
+done
 
 # covey-bench is a client like any other; other benchmarks look inside.
 allow bench    '(bench|client|messages|core|storage|actors|runtime)/|'"$api" ''
