@@ -8,8 +8,6 @@ namespace covey::client {
 
 namespace {
 
-using request = wire::MemberRequest;
-
 void add_dry_run(CLI::App& cmd, options& out) {
   cmd
     .add_flag_function(
@@ -50,8 +48,8 @@ CLI::App& add_member_change(CLI::App& app, options& out, const char* name,
   return cmd;
 }
 
-void choose_verb(options& out, request::Verb for_one,
-                 request::Verb for_several) {
+void choose_verb(options& out, wire::MemberRequest::Verb for_one,
+                 wire::MemberRequest::Verb for_several) {
   out.member_change.set_verb(out.member_change.others().empty() ? for_one
                                                                 : for_several);
 }
@@ -66,7 +64,8 @@ void add_decommission(CLI::App& app, options& out, const std::string& waits) {
       + "  covey decommission n4 --dry-run\n  covey decommission n4 n5 n6");
   add_no_wait(cmd, out);
   cmd.callback([&out] {
-    choose_verb(out, request::LEAVE, request::LEAVE_SEVERAL);
+    choose_verb(out, wire::MemberRequest::LEAVE,
+                wire::MemberRequest::LEAVE_SEVERAL);
   });
 }
 
@@ -96,7 +95,7 @@ void add_weight(CLI::App& app, options& out, const std::string& waits) {
     ->option_text(" ");
   add_no_wait(cmd, out);
   cmd.callback([&out] {
-    out.member_change.set_verb(request::WEIGHT);
+    out.member_change.set_verb(wire::MemberRequest::WEIGHT);
   });
 }
 
@@ -112,8 +111,9 @@ void add_joins(CLI::App& app, options& out, const std::string& waits) {
     .add_option_function<std::string>(
       "ACTION",
       [&out](const std::string& action) {
-        out.member_change.set_verb(action == "hold" ? request::HOLD_JOINS
-                                                    : request::START_JOINS);
+        out.member_change.set_verb(action == "hold"
+                                     ? wire::MemberRequest::HOLD_JOINS
+                                     : wire::MemberRequest::START_JOINS);
       },
       "'hold' keeps new nodes waiting; 'start' lets them join")
     ->check(CLI::IsMember({"hold", "start"}))
@@ -143,9 +143,10 @@ void add_remove(CLI::App& app, options& out, const std::string& waits) {
     "--force", "Continue with the remaining members even without a majority");
   cmd.callback([&out, force] {
     if (force->count() > 0)
-      out.member_change.set_verb(request::FORCE);
+      out.member_change.set_verb(wire::MemberRequest::FORCE);
     else
-      choose_verb(out, request::REMOVE, request::REMOVE_SEVERAL);
+      choose_verb(out, wire::MemberRequest::REMOVE,
+                  wire::MemberRequest::REMOVE_SEVERAL);
   });
   add_no_wait(cmd, out);
 }
@@ -208,7 +209,8 @@ void add_member_changes(CLI::App& app, options& out) {
     "Examples:\n"
     "  covey cancel n4 n5")
     .callback([&out] {
-      choose_verb(out, request::CANCEL, request::CANCEL_SEVERAL);
+      choose_verb(out, wire::MemberRequest::CANCEL,
+                  wire::MemberRequest::CANCEL_SEVERAL);
     });
   add_accept_loss(app, out);
 }
