@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/feature_support.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -102,10 +103,10 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   reply.set_id(in.id());
   auto& out = *reply.mutable_configuration();
   out.set_epoch(core::encode(cluster.view.epoch()));
-  auto format = core::newest_epoch_format;
-  while (!why_unsupported(core::feature{format}, cluster).empty())
-    --format;
-  out.set_common_format(format);
+  auto usable = core::features_where([&cluster](core::feature x) {
+    return why_unsupported(x, cluster).empty();
+  });
+  out.set_common_format(usable.level);
   const auto& ports = cluster.node.ports;
   *out.mutable_databases() = {ports.databases.begin(), ports.databases.end()};
   out.set_memcached(ports.memcached);

@@ -102,8 +102,8 @@ void cache_failover::tick(const cache_view& view, uint64_t now_us) {
   auto health_of = [this](core::member_index m) {
     return static_cast<core::health>(node_->cluster.peers[m].health.load());
   };
-  auto is_supported
-    = view.uses_release_0_5 || all_support(core::feature::release_0_5, *node_);
+  auto is_supported = view.implies_failover
+                      || all_support(core::feature::cache_failover, *node_);
   auto change
     = watch_.decide(current, {health_of, now_us >= view.ready_us, is_stopping_,
                               cache_->settings().fails_over && is_supported});

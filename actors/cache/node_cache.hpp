@@ -32,8 +32,8 @@ struct cache_view {
   std::vector<cache_keyspace> keyspaces;
   /// The latest `slot_ownership::ready_us`.
   uint64_t ready_us = 0;
-  /// Only release 0.5.0 and later can read the epoch.
-  bool uses_release_0_5 = false;
+  /// Every release that can read the epoch has `core::feature::cache_failover`.
+  bool implies_failover = false;
 
   /// Null if there is no such cache.
   const cache_keyspace* find(uint32_t id) const;

@@ -105,13 +105,13 @@ void epoch_keeper_state::receive(const gossip_frame& in) {
 
 core::feature_support epoch_keeper_state::support_for_places() const {
   return core::support_of(
-    core::feature::release_0_5, *store_.newest(), cx_.node->self,
+    core::feature::partition_places, *store_.newest(), cx_.node->self,
     [this](core::member_index m) {
       return cx_.node->cluster.peers[m].epoch_format.load();
     });
 }
 
-bool epoch_keeper_state::is_upgraded(const core::epoch_change& change) const {
+bool epoch_keeper_state::allows_places(const core::epoch_change& change) const {
   if (!support_for_places().by_all())
     return false;
   if (std::holds_alternative<core::set_balancing>(change))
@@ -129,7 +129,7 @@ bool epoch_keeper_state::is_upgraded(const core::epoch_change& change) const {
 }
 
 bool epoch_keeper_state::awaits_versions() {
-  if (support_for_places().older || is_upgraded(core::found_keyspace{})
+  if (support_for_places().older || allows_places(core::found_keyspace{})
       || rounds_.reachable_voters() <= rounds_.voters().size() / 2)
     return false;
   if (founding_due_ms_ == 0)
@@ -160,7 +160,7 @@ void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
     return;
   }
   const auto& newest = store_.newest();
-  auto made = core::make_next(*newest, what.change, is_upgraded(what.change));
+  auto made = core::make_next(*newest, what.change, allows_places(what.change));
   if (!made.next || what.dry_run) {
     auto out = made.next ? epoch_success(
                  newest, std::make_shared<core::epoch>(std::move(*made.next)))
@@ -195,7 +195,7 @@ std::optional<epoch_outcome> epoch_keeper_state::advance(queued_proposal& x) {
     return epoch_success(x.before, newest);
   if (x.before != newest) {
     auto made
-      = core::make_next(*newest, x.what.change, is_upgraded(x.what.change));
+      = core::make_next(*newest, x.what.change, allows_places(x.what.change));
     // If this node has skipped epochs, one of them may have made the change.
     if (!made.next && x.offered && x.before
         && x.before->id.number + 1 != newest->id.number)

@@ -36,7 +36,7 @@ private:
   void receive(const gossip_frame& in);
   core::feature_support support_for_places() const;
   /// Whether the epoch with this change may turn on `core::partition_places`.
-  bool is_upgraded(const core::epoch_change& change) const;
+  bool allows_places(const core::epoch_change& change) const;
   /// Whether a keyspace should be founded a little later, because it gets its
   /// defaults only if the versions of all members are known.
   bool awaits_versions();

@@ -55,8 +55,8 @@ public:
   void count_local_change(uint32_t table) override {
     ++(*changes_)[table % changes_->size()];
   }
-  bool is_upgraded() const override {
-    return is_upgraded_;
+  bool may_use(core::feature wanted) const override {
+    return features_.has(wanted);
   }
   uint64_t recovery_era() const override;
   uint64_t quota_bytes() const override;
@@ -75,8 +75,8 @@ public:
   void set_encrypted_disks(bool x) {
     has_encrypted_disks_ = x;
   }
-  void set_upgraded(bool x) {
-    is_upgraded_ = x;
+  void set_features(core::feature_set x) {
+    features_ = x;
   }
 
 private:
@@ -90,7 +90,7 @@ private:
   std::function<uint64_t()> now_us_;
   std::shared_ptr<change_counters> changes_;
   std::function<core::dynamodb::archive_state()> archive_;
-  bool is_upgraded_ = false;
+  core::feature_set features_;
   bool has_encrypted_disks_ = false;
 };
 

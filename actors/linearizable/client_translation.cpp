@@ -351,7 +351,7 @@ std::optional<client_answer> translate_native(client_op& op,
   result.request.may_be_stale = is_eventual_read(op);
   if (auto* scan = op.find<client_scan>();
       scan != nullptr && scan->only_keys
-      && !support_of(core::feature::release_0_5, node).by_majority())
+      && !support_of(core::feature::key_only_scans, node).by_majority())
     scan->only_keys.reset();
   // A restore drops what has expired; other writes start a time to live.
   auto date_us = op.is<client_restore>() ? node.expired_us()

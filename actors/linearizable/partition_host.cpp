@@ -40,8 +40,7 @@ const node_conditions& partition_host_state::conditions() {
   result.disk_full = node_->disk.full;
   result.reserve_is_low = config_.engine->reserve_is_low();
   result.rows_are_cached = config_.engine->partition_tables_are_cached();
-  result.is_upgraded = is_upgraded_;
-  result.all_run_0_5 = all_run_0_5_;
+  result.features = features_;
   return result;
 }
 
@@ -49,8 +48,7 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
-  is_upgraded_ = all_support(core::feature::string_pieces, *node_);
-  all_run_0_5_ = all_support(core::feature::release_0_5, *node_);
+  features_ = features_of_all(*node_);
   has_partitions_ = core::has_feature(core::format_of(view_->epoch()),
                                       core::feature::linearizable);
   for (auto m : view_->renewed()) {
@@ -256,9 +254,9 @@ void partition_host_state::tick() {
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
-  is_upgraded_ = all_support(core::feature::string_pieces, *node_);
-  all_run_0_5_ = all_support(core::feature::release_0_5, *node_);
-  config_.engine->allow_rows_in_runs(all_run_0_5_);
+  features_ = features_of_all(*node_);
+  config_.engine->allow_rows_in_runs(
+    features_.has(core::feature::rows_in_runs));
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

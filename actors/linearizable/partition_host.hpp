@@ -110,8 +110,8 @@ private:
   } times_;
   /// `core::format_of` says that the epoch has, or has had, partitions.
   bool has_partitions_ = false;
-  bool is_upgraded_ = false;
-  bool all_run_0_5_ = false;
+  /// The features that all members had at the last tick or view.
+  core::feature_set features_;
   bool is_proposing_ = false;
   bool turn_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

@@ -130,7 +130,7 @@ void partition_node::take_response(core::member_index from,
 void partition_node::send_batch(core::member_index to, core::batch x) {
   if (to == self_)
     return take_batch(self_, std::move(x));
-  if (is_upgraded_)
+  if (shares_sources_)
     core::share_sources(x.items);
   // Each copy of a batch reads the term anew, after its requests have arrived.
   if (sends_witnesses_ && replicas_ && !x.writes && !x.may_be_stale
@@ -289,8 +289,8 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
-  is_upgraded_ = now.is_upgraded;
-  sends_witnesses_ = now.all_run_0_5;
+  shares_sources_ = now.features.has(core::feature::shared_sources);
+  sends_witnesses_ = now.features.has(core::feature::read_witnesses);
   now_ms_.reset();
   if (hurry_ms_ && now_ms() >= *hurry_ms_) {
     hurry_ms_.reset();

@@ -108,7 +108,7 @@ private:
   std::optional<replica_set> replicas_;
   /// The large messages that their links were delivering at the last tick.
   std::vector<core::frame_outbox::transit> in_transit_;
-  bool is_upgraded_ = false;
+  bool shares_sources_ = false;
   bool sends_witnesses_ = false;
   std::optional<uint64_t> now_ms_;
   /// When the leaders must send what they have deferred.

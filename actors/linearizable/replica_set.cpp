@@ -59,9 +59,10 @@ core::execution_context context_of(const core::placed_keyspace& ks,
     result.is_far_over_quota
       = result.over_quota != nullptr && now.quotas->is_far_over(ks);
   }
-  result.may_defer = now.is_upgraded;
-  result.has_failure_codes = now.all_run_0_5;
-  result.may_split_strings = options.splits_strings && now.is_upgraded;
+  result.may_defer = now.features.has(core::feature::deferred_operations);
+  result.has_failure_codes = now.features.has(core::feature::failure_codes);
+  result.may_split_strings
+    = options.splits_strings && now.features.has(core::feature::string_pieces);
   return result;
 }
 

@@ -62,10 +62,8 @@ struct node_conditions {
   std::function<bool(core::member_index)> vouches_for_clock = nullptr;
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
-  /// Every member has `core::feature::string_pieces`.
-  bool is_upgraded = true;
-  /// Every member has `core::feature::release_0_5`.
-  bool all_run_0_5 = false;
+  /// The features that all members have.
+  core::feature_set features{core::format_of(core::feature::string_pieces)};
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
   /// Only ticks call it. Empty: all members are near and connected.

@@ -55,7 +55,7 @@ bool may_need_split(const core::split_report& x) {
 
 bool awaits_upgrade(const core::keyspace& ks, const node_context& node) {
   return core::may_reuse_labels(ks)
-         && !all_support(core::feature::release_0_5, node);
+         && !all_support(core::feature::reused_labels, node);
 }
 
 /// A peer reports only its busiest worker.

@@ -20,4 +20,18 @@ inline bool all_support(core::feature wanted, const node_context& node) {
   return support_of(wanted, node).by_all();
 }
 
+/// The features for which `all_support` is true.
+inline core::feature_set features_of_all(const node_context& node) {
+  return core::features_where([&node](core::feature x) {
+    return all_support(x, node);
+  });
+}
+
+/// The features for which `core::feature_support::by_majority` is true.
+inline core::feature_set features_of_majority(const node_context& node) {
+  return core::features_where([&node](core::feature x) {
+    return support_of(x, node).by_majority();
+  });
+}
+
 } // namespace covey

@@ -62,7 +62,7 @@ void balancer_state::begin_round(const view_ptr& view) {
     history_ = {};
     return publish({}, view->at(planner).name);
   }
-  if (auto support = support_of(core::feature::release_0_5, *node_);
+  if (auto support = support_of(core::feature::partition_places, *node_);
       !support.by_all()) {
     wire::BalanceStatus status;
     status.set_waiting(node_->newest_view()->at(support.lagging.front()).name

@@ -65,7 +65,7 @@ struct batch {
   bool may_be_stale = false;
   /// A slice of a long read, which runs after the other batches.
   bool is_bulk = false;
-  /// Of this copy of a batch of strong reads. Needs `feature::release_0_5`.
+  /// Of this copy of a batch of strong reads. Needs `feature::read_witnesses`.
   raft::witness witness{};
 };
 

@@ -57,8 +57,7 @@ public:
 
 private:
   void check_releases() {
-    store_.set_upgraded(
-      support_of(core::feature::release_0_5, node_).by_majority());
+    store_.set_features(features_of_majority(node_));
   }
 
   /// Adds the increments, so that the counters survive a restart of the actor.

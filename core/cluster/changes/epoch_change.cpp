@@ -453,13 +453,13 @@ std::string run_change(changer& with, const epoch_change& change) {
 
 /// Returns what is wrong, or nothing.
 std::string update_places(const epoch& from, const epoch_change& change,
-                          bool is_upgraded, changer& made) {
+                          bool allows_places, changer& made) {
   drop_unused_places(from, made.next);
   const auto* balancing = std::get_if<set_balancing>(&change);
   if (balancing != nullptr && balancing->what == set_balancing::mode::end)
     return {};
-  if ((is_upgraded || uses_places(from))
-      && has_feature(made.joiner_format, feature::release_0_5))
+  if ((allows_places || uses_places(from))
+      && has_feature(made.joiner_format, feature::partition_places))
     turn_places_on(from, made.next);
   else if (balancing != nullptr
            || std::holds_alternative<move_partitions>(change))
@@ -485,11 +485,11 @@ changed_epoch draft_next(const epoch& from, const epoch_change& change) {
 }
 
 changed_epoch make_next(const epoch& from, const epoch_change& change,
-                        bool is_upgraded) {
+                        bool allows_places) {
   changer with{from};
   if (auto error = run_change(with, change); !error.empty())
     return refused_change(from, change, std::move(error));
-  if (auto error = update_places(from, change, is_upgraded, with);
+  if (auto error = update_places(from, change, allows_places, with);
       !error.empty())
     return refused_change(from, change, std::move(error));
   changed_epoch result;

@@ -294,10 +294,10 @@ struct changed_epoch {
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
 /// be once its changes are finished, and it continues `from`. With
-/// `is_upgraded`, the caller knows that every member runs release 0.5 or later,
-/// and the epoch turns `partition_places` on.
+/// `allows_places`, the caller knows that every member has
+/// `feature::partition_places`, and the epoch turns the places on.
 changed_epoch make_next(const epoch& from, const epoch_change& change,
-                        bool is_upgraded = false);
+                        bool allows_places = false);
 
 /// As `make_next`, but cheap: it neither validates the epoch nor places data.
 changed_epoch draft_next(const epoch& from, const epoch_change& change);

@@ -44,7 +44,8 @@ uint32_t format_of(const epoch& x) {
     uses(feature::emptied_keyspaces, ks.emptied_us != 0);
     uses(feature::replication_changes, ks.own_group != 0);
     uses(feature::linearizable, ks.is_linearizable() || ks.read_only);
-    uses(feature::release_0_5, reuses_labels(ks.layout) || ks.places.is_on());
+    uses(feature::reused_labels, reuses_labels(ks.layout));
+    uses(feature::partition_places, ks.places.is_on());
     uses(feature::mergeable, ks.is_mergeable());
     uses(feature::closing_keyspaces, ks.is_closing());
     uses(feature::caches, ks.is_cache());
@@ -57,14 +58,14 @@ uint32_t format_of(const epoch& x) {
     uses(feature::replication_changes, c.kind == change_kind::replication);
   for (const auto& m : x.members) {
     uses(feature::linearizable, m.voter != 0);
-    uses(feature::release_0_5, m.is_cache_suspended);
+    uses(feature::cache_failover, m.is_cache_suspended);
   }
   for (const auto& u : x.access.users)
     uses(feature::access_keys, u.has_keys_or_table_grants());
   uses(feature::autoscaling, bool{x.scales.who});
   uses(feature::users, !x.access.empty());
   uses(feature::batches, uses_batches(x));
-  uses(feature::release_0_5, x.pauses_balancing);
+  uses(feature::partition_places, x.pauses_balancing);
   return format_of(newest);
 }
 

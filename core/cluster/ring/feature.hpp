@@ -10,36 +10,9 @@ namespace covey::core {
 /// the newest format that it reads, except that the first release reports 0.
 /// DO NOT CHANGE: these numbers travel and are stored.
 enum class feature : uint32_t {
-  first_release = 1,
-  // Release 056316c.
-  emptied_keyspaces = 2,
-  relayed_writes = 2,
-  replication_changes = 3,
-  autoscaling = 4,
-  // Release 0.3.0.
-  /// Also read-only keyspaces, and replaced voter IDs.
-  linearizable = 5,
-  users = 6,
-  /// Also members that are waiting to join, and held joins.
-  batches = 6,
-  epoch_deltas = 6,
-  mergeable = 7,
-  // Release 0.4.0.
-  /// Leaders also log the settings of their keyspace.
-  closing_keyspaces = 8,
-  pin_owners = 8,
-  /// Also batches of operations that share sources.
-  string_pieces = 9,
-  caches = 10,
-  feeds = 11,
-  splits = 12,
-  /// Transactions across partitions, ordered keyspaces and merges.
-  transactions = 13,
-  /// Also grants on tables.
-  access_keys = 14,
-  /// Also reports of keyspace usage.
-  quotas = 15,
-  // Release 0.5.0.
+#define COVEY_FEATURE(name, level, release, description) name = (level),
+#include "covey/core/cluster/ring/features.def"
+  /// The released name of all features of 0.5.0. New code names the feature.
   release_0_5 = 16,
 };
 
@@ -52,6 +25,15 @@ constexpr bool has_feature(uint32_t format, feature x) {
 }
 
 inline constexpr uint32_t newest_epoch_format = format_of(feature::release_0_5);
+
+/// The features up to some level, such as those that a node may use.
+struct feature_set {
+  uint32_t level = format_of(feature::first_release);
+
+  constexpr bool has(feature x) const {
+    return has_feature(level, x);
+  }
+};
 
 // Released names of the numbers above. New code uses `feature`.
 inline constexpr uint32_t emptied_epoch_format = 2;

@@ -43,4 +43,15 @@ feature_support support_of(feature wanted, const epoch& x, member_index self,
   return result;
 }
 
+/// The features that `is_usable` accepts. A caller that accepts a feature must
+/// also accept those of all lower levels.
+template <class Predicate>
+feature_set features_where(Predicate is_usable) {
+  auto level = newest_epoch_format;
+  while (level > format_of(feature::first_release)
+         && !is_usable(feature{level}))
+    --level;
+  return {level};
+}
+
 } // namespace covey::core

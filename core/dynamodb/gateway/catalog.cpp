@@ -85,7 +85,9 @@ void catalog::find(const store_call& call, const table_handler& done,
     }
     auto is_rewound = was_restored || found->recovery_era.value_or(era) < era;
     // A record of release 0.4 gets its era once no node would drop it again.
-    if (!is_rewound && (found->recovery_era || !data_.is_upgraded()))
+    if (!is_rewound
+        && (found->recovery_era
+            || !data_.may_use(feature::table_recovery_eras)))
       return done(found);
     auto next = *found;
     next.recovery_era = era;

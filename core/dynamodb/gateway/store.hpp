@@ -4,6 +4,7 @@
 
 #include "covey/core/base/error_code.hpp"
 #include "covey/core/base/request_id.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
 
 #include <functional>
@@ -72,9 +73,9 @@ public:
   virtual uint32_t local_changes(uint32_t table) const = 0;
   virtual void count_local_change(uint32_t table) = 0;
 
-  /// Whether a majority of the members runs release 0.5 or later, and none is
-  /// known to run an older one.
-  virtual bool is_upgraded() const = 0;
+  /// Whether the cluster allows a feature, as `feature_support::by_majority`
+  /// decides.
+  virtual bool may_use(feature wanted) const = 0;
   /// Rises whenever an operator accepts that the keyspace has lost data.
   virtual uint64_t recovery_era() const = 0;
   /// The keyspace's size quota; 0 if it has none.

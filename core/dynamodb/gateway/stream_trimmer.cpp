@@ -11,7 +11,8 @@ constexpr uint64_t trim_pause_ms_per_shard = 20;
 } // namespace
 
 void stream_trimmer::run() {
-  if (!data_.is_upgraded() || data_.partition_starts().empty())
+  if (!data_.may_use(feature::stream_trimming)
+      || data_.partition_starts().empty())
     return run_later(0);
   std::vector<uint32_t> failed;
   for (const auto& [table, pass] : passes_)
@@ -52,7 +53,7 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
 }
 
 void stream_trimmer::trim(uint32_t table) {
-  if (!data_.is_upgraded())
+  if (!data_.may_use(feature::stream_trimming))
     return;
   auto [i, is_new]
     = passes_.try_emplace(table, table_pass{data_.monotonic_ms()});

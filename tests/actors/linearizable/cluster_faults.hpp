@@ -45,7 +45,7 @@ inline cluster_shape shape_for(uint64_t seed, uint32_t partitions,
                                const core::partition_layout& layout = {}) {
   auto result = in_one_data_centre(3 + seed % 3, 3, partitions);
   result.layout = layout;
-  result.is_upgraded = seed % 5 != 3;
+  result.has_all_features = seed % 5 != 3;
   return result;
 }
 
@@ -144,7 +144,7 @@ public:
           = cluster_.now_ms + cluster_.random() % 3000;
         break;
       case 14:
-        cluster_.is_upgraded = true;
+        cluster_.has_all_features = true;
         break;
       default:
         break;

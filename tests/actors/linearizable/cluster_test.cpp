@@ -163,7 +163,7 @@ CAF_TEST(a read through a follower needs no round once all members can tell) {
   CAF_CHECK(round == 0 && witnesses == 1);
   CAF_CHECK_EQUAL(x.get(x.leader()), "v");
   CAF_CHECK_EQUAL(round, 1U);
-  x.is_upgraded = false;
+  x.has_all_features = false;
   CAF_CHECK_EQUAL(x.get(x.follower()), "v");
   CAF_CHECK(round == 2 && witnesses == 1);
 }

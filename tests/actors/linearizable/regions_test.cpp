@@ -203,9 +203,9 @@ CAF_TEST(an eventual read stays in its data centre) {
 
 CAF_TEST(a keyspace from before the upgrade keeps its strong reads) {
   auto shape = shape_of("east:1,west:1,north:1", "", 1);
-  shape.is_upgraded = false;
+  shape.has_all_features = false;
   cluster x{shape};
-  x.is_upgraded = true;
+  x.has_all_features = true;
   core::alter_keyspace change;
   change.name = "default";
   change.leaders = "east";

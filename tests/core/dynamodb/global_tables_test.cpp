@@ -172,7 +172,7 @@ CAF_TEST(invalid actions are refused) {
        })
     CAF_CHECK(is_refused(update, text));
   store.has_old_member = true;
-  CAF_CHECK(is_refused(request("Create", {"north"}), "finish the upgrade"));
+  CAF_CHECK(is_refused(request("Create", {"north"}), "upgrade them first"));
   CAF_CHECK_EQUAL(replicas_seen_in("east"), "west ACTIVE");
 }
 

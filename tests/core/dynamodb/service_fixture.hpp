@@ -64,7 +64,7 @@ public:
   void count_local_change(uint32_t) override {
     ++changes;
   }
-  bool is_upgraded() const override {
+  bool may_use(covey::core::feature) const override {
     return !has_old_member;
   }
   uint64_t recovery_era() const override {

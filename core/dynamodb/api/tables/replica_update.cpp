@@ -169,8 +169,8 @@ void apply_replica_update(table_record& table, const replica_update& update,
   if (update.actions.empty())
     return;
   // Release 0.4 would drop the replicas when it next stores the record.
-  if (!data.is_upgraded())
-    refuse("Global tables need release 0.5 on all nodes; finish the upgrade");
+  if (!data.may_use(feature::global_tables))
+    refuse("Global tables need release 0.5 on all nodes; upgrade them first");
   auto regions = data.regions();
   check_regions(update, region, regions);
   auto settings = decode_table_settings(table.settings);

@@ -21,15 +21,15 @@ using id_set = std::set<uint32_t>;
 using mode = set_balancing::mode;
 using outcome = end_split::outcome;
 
-placed_cluster three_nodes(uint32_t partitions, bool is_upgraded = true) {
+placed_cluster three_nodes(uint32_t partitions, bool allows_places = true) {
   return {
-    {"a", "a", "a"}, make_linearizable("default", partitions), is_upgraded};
+    {"a", "a", "a"}, make_linearizable("default", partitions), allows_places};
 }
 
-placed_cluster east_and_west(bool is_upgraded) {
+placed_cluster east_and_west(bool allows_places) {
   return {{"east", "east", "west"},
           make_linearizable("default", 16, "east:2,west:1"),
-          is_upgraded};
+          allows_places};
 }
 
 alter_keyspace alter_ttl(const std::string& name, uint64_t seconds) {
@@ -78,12 +78,12 @@ CAF_TEST(a data centre with a majority leads once all members are upgraded) {
   auto x = east_and_west(false);
   CAF_CHECK(x.leaders()[2] > 0);
   CAF_CHECK(x.members(0).ranks.empty());
-  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::release_0_5));
+  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::partition_places));
   CAF_CHECK(!x.try_to_decide(move_partitions{x.now().id, {}}).empty());
-  x.is_upgraded = true;
+  x.allows_places = true;
   x.decide(move_partitions{x.now().id, {}});
   CAF_CHECK(x.leaders()[2] == 0U);
-  CAF_CHECK_EQUAL(format_of(x.now()), format_of(feature::release_0_5));
+  CAF_CHECK_EQUAL(format_of(x.now()), format_of(feature::partition_places));
   CAF_CHECK((partition_placement{x.view()}.target(x.ks(), 0).ranks
              == std::vector<uint8_t>{0, 0, 1}));
 }
@@ -200,7 +200,7 @@ CAF_TEST(a survey waits only for the epochs that concern a partition) {
 CAF_TEST(only new keyspaces get automatic stale reads) {
   CAF_CHECK(three_nodes(1).ks().stale_reads_ms == automatic_stale_reads);
   auto x = three_nodes(1, false);
-  x.is_upgraded = true;
+  x.allows_places = true;
   x.decide(empty_keyspace{"default", 1, false, true});
   CAF_CHECK_EQUAL(x.ks().stale_reads_ms, 0U);
   auto chosen = make_linearizable("chosen", 1);
@@ -220,7 +220,7 @@ CAF_TEST(an older node joins only while places are off) {
   CAF_CHECK(!x.try_to_decide(older).empty());
   CAF_CHECK_EQUAL(concerned_by(x, set_balancing{mode::end}).size(), 4U);
   x.decide(older);
-  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::release_0_5));
+  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::partition_places));
 }
 
 } // namespace partition_places_test

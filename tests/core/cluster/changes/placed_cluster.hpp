@@ -25,7 +25,7 @@ public:
   /// It has a member in each of `data_centres`, and founds the keyspace.
   placed_cluster(const std::vector<std::string>& data_centres,
                  const keyspace& first, bool upgraded = true)
-    : is_upgraded(upgraded) {
+    : allows_places(upgraded) {
     epoch x;
     x.id = {1, 1};
     x.cluster = "test";
@@ -60,7 +60,7 @@ public:
 
   /// Returns why the change is refused, or an empty string.
   std::string try_to_decide(const epoch_change& change) {
-    auto made = make_next(now(), change, is_upgraded);
+    auto made = make_next(now(), change, allows_places);
     if (made.next)
       view_ = std::make_shared<cluster_view>(
         *view_, std::make_shared<const epoch>(std::move(*made.next)));
@@ -85,7 +85,7 @@ public:
     end_pending_split(end_split::outcome::publish);
   }
 
-  bool is_upgraded;
+  bool allows_places;
 
 private:
   static member next_member(const epoch& x, const std::string& data_centre) {

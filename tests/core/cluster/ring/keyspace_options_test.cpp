@@ -42,7 +42,7 @@ struct fixture {
                           {option_values::kind::number, 0, 9},
                           1,
                           {},
-                          feature::release_0_5,
+                          feature::preferred_leaders,
                           "",
                           "",
                           100,
@@ -121,7 +121,7 @@ CAF_TEST(keys are unique and tags ascend and need a release with the list) {
   for (const auto& option : keyspace_options()) {
     CAF_CHECK(keys.insert(option.key).second);
     CAF_CHECK(option.tag > last || (option.tag == 0 && last == 0));
-    CAF_CHECK(option.tag == 0 || option.needs >= feature::release_0_5);
+    CAF_CHECK(option.tag == 0 || option.needs >= feature::preferred_leaders);
     last = option.tag;
   }
 }
@@ -178,7 +178,7 @@ CAF_TEST_FIXTURE_SCOPE(region_options_tests, region_fixture)
 
 CAF_TEST(an explicit off is stored and allows no stale read) {
   CAF_CHECK_EQUAL(alter({{"stale-reads", "off"}}), "");
-  CAF_CHECK_EQUAL(format_of(now), format_of(feature::release_0_5));
+  CAF_CHECK_EQUAL(format_of(now), format_of(feature::preferred_leaders));
   now = decode_epoch(encode(now)).value();
   CAF_CHECK_EQUAL(now.find_keyspace("jobs")->stale_reads_ms, no_stale_reads);
   CAF_CHECK_EQUAL(limit_ms(), 0U);
@@ -253,7 +253,7 @@ CAF_TEST(a tagged option changes an epoch only while it is set) {
   auto hash = epoch_hash(x);
   CAF_CHECK_EQUAL(format_of(x), 1U);
   x.keyspaces[0].placements = 7;
-  CAF_CHECK_EQUAL(format_of(x), format_of(feature::release_0_5));
+  CAF_CHECK_EQUAL(format_of(x), format_of(feature::preferred_leaders));
   CAF_CHECK_NOT_EQUAL(epoch_hash(x), hash);
   auto copy = decode_epoch(encode(x));
   CAF_CHECK(copy && copy->keyspaces[0].placements == 7);

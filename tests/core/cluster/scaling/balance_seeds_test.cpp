@@ -381,7 +381,7 @@ CAF_TEST(an upgraded cluster gets an epoch only if that changes something) {
   balanced_cluster far{
     {"a", "a", "b"}, make_linearizable("default", 1, "a:2,b:1"), false};
   for (auto* x : {&even, &far}) {
-    x->is_upgraded = true;
+    x->allows_places = true;
     x->run(3);
     CAF_CHECK_EQUAL(x->now().id.number, x == &even ? 2U : 3U);
   }
