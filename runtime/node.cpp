@@ -22,6 +22,7 @@
 #include "covey/runtime/startup/store_check.hpp"
 #include "covey/runtime/startup/store_shards.hpp"
 #include "covey/runtime/startup/stored_epoch.hpp"
+#include "covey/runtime/startup/stored_version.hpp"
 #include "covey/runtime/warning_sink.hpp"
 #include "covey/runtime/wiring.hpp"
 #include "covey/runtime/workers/native_port.hpp"
@@ -159,7 +160,7 @@ struct node::impl {
   /// Whether the stop was clean, once it has begun.
   std::optional<bool> clean;
 
-  void start_actors(node_events events);
+  void start_actors(node_events events, const stored_version& stored);
   uint64_t seed_hash() const {
     return config.seed_hash.value_or(core::epoch_hash(config.epoch));
   }
@@ -221,7 +222,8 @@ caf::strong_actor_ptr node::impl::child(const std::string& name) {
   return i != children.end() ? i->second : nullptr;
 }
 
-void node::impl::start_actors(node_events events) {
+void node::impl::start_actors(node_events events,
+                              const stored_version& stored) {
   auto me = config.epoch.members[config.self].id;
   context
     = make_node_context(std::make_shared<const core::cluster_view>(first_epoch),
@@ -266,6 +268,7 @@ void node::impl::start_actors(node_events events) {
     = directory->flushed_commits();
   load_met_peers(directory->engine(), *context);
   load_token_format(directory->engine(), *context);
+  attach_version(*context, config, stored);
   context->hooks.on_token_format = [this](uint32_t format) {
     keep(kept_token_format(format));
   };
@@ -407,6 +410,12 @@ node::start(const node_config& config, node_events events,
   x->directory = storage::data_directory::open(options, error);
   if (!x->directory)
     return nullptr;
+  auto stored = load_version(config.node.data_directory,
+                             x->directory->previous_run() == 0, error);
+  if (!stored) {
+    x->directory->close();
+    return nullptr;
+  }
   auto was_removed = false;
   x->first_epoch
     = stored_epoch(x->directory->engine(), config, error, &was_removed);
@@ -429,7 +438,7 @@ node::start(const node_config& config, node_events events,
   x->sys = std::make_unique<caf::actor_system>(x->caf_settings);
   x->workers
     = std::make_unique<worker_loops>(*x->sys, x->config.runtime.workers);
-  x->start_actors(std::move(events));
+  x->start_actors(std::move(events), *stored);
   x->loop->attach(x->workers->posters());
   auto published = x->publish(error);
   x->context->cluster.events.add(x->context->date_us(), severity::notice,

@@ -5,6 +5,7 @@
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/storage/file_system.hpp"
 
+#include <mutex>
 #include <unistd.h>
 
 namespace covey::storage {
@@ -13,6 +14,7 @@ namespace {
 
 // DO NOT CHANGE: docs/internals/format/member.md.
 constexpr std::string_view member_magic = "coveymb1";
+constexpr std::string_view versioned_member_magic = "coveymb2";
 
 std::string path_in(const std::string& directory) {
   return directory + "/" + member_file;
@@ -26,7 +28,7 @@ bool is_newer_member(std::string_view bytes) {
     return false;
   auto magic = bytes.substr(0, member_magic.size());
   auto summed = bytes.substr(0, bytes.size() - checksum_size);
-  return (magic > member_magic && magic <= "coveymb9")
+  return (magic > versioned_member_magic && magic <= "coveymb9")
          || core::byte_reader{bytes.substr(summed.size())}.u64()
               == core::hash64(summed);
 }
@@ -36,7 +38,9 @@ bool is_newer_member(std::string_view bytes) {
 std::string encode_member(const member_mark& x) {
   std::string result;
   core::byte_writer out{result};
-  out.raw(member_magic);
+  out.raw(x.cluster_version != 0 ? versioned_member_magic : member_magic);
+  if (x.cluster_version != 0)
+    out.u32(x.cluster_version);
   out.u64(x.id.high);
   out.u64(x.id.low);
   out.u64(x.seed_hash);
@@ -47,9 +51,13 @@ std::string encode_member(const member_mark& x) {
 
 std::optional<member_mark> decode_member(std::string_view bytes) {
   core::byte_reader in{bytes};
-  if (in.raw(member_magic.size()) != member_magic)
-    return std::nullopt;
+  auto magic = in.raw(member_magic.size());
   member_mark result;
+  if (magic == versioned_member_magic)
+    result.cluster_version = in.u32();
+  if (magic != member_magic
+      && !core::is_cluster_version(result.cluster_version))
+    return std::nullopt;
   result.id.high = in.u64();
   result.id.low = in.u64();
   result.seed_hash = in.u64();
@@ -87,6 +95,23 @@ bool write_member(const std::string& directory, const member_mark& x,
                   failure& error) {
   return create_directory(directory, error)
          && replace_file(path_in(directory), encode_member(x), error);
+}
+
+bool update_member(const std::string& directory, const member_mark& initial,
+                   const std::function<void(member_mark&)>& edit,
+                   failure& error) {
+  static std::mutex mutex;
+  std::lock_guard<std::mutex> guard{mutex};
+  failure unreadable;
+  auto stored = read_member(directory, unreadable);
+  if (!unreadable.empty() && unreadable.kind != failure_kind::damage) {
+    error = unreadable;
+    return false;
+  }
+  auto next = stored.value_or(initial);
+  edit(next);
+  return (stored && encode_member(*stored) == encode_member(next))
+         || write_member(directory, next, error);
 }
 
 void forget_member(const std::string& directory) {

@@ -6,6 +6,7 @@
 #include "covey/storage/failure.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,9 @@ struct member_mark {
   uint64_t seed_hash = 0;
   /// The newest that was known when this was written.
   std::optional<core::epoch> epoch;
+  /// The cluster version, or 0 if the node knows of none. A release that lacks
+  /// this version refuses the file, and therefore never opens the store.
+  uint32_t cluster_version = 0;
 
   bool admitted() const {
     return epoch && epoch->find_member(id);
@@ -40,6 +44,12 @@ std::optional<member_mark> read_member(const std::string& directory,
 /// Creates the directory if it is missing. On disk when it returns true.
 bool write_member(const std::string& directory, const member_mark& x,
                   failure& error);
+
+/// Applies `edit` to the stored mark, or to `initial` if the file is missing or
+/// damaged, and writes the result if it differs. Any thread may call it.
+bool update_member(const std::string& directory, const member_mark& initial,
+                   const std::function<void(member_mark&)>& edit,
+                   failure& error);
 
 void forget_member(const std::string& directory);
 

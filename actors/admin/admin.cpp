@@ -1,6 +1,7 @@
 #include "covey/actors/admin/admin.hpp"
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/actors/admin/upgrade_changes.hpp"
 #include "covey/actors/admin/user_changes.hpp"
 #include "covey/actors/node/clients/client_labels.hpp"
 #include "covey/core/base/printable.hpp"
@@ -388,8 +389,7 @@ admin_state::change_users(const wire::UserRequest& in,
           "configuration and secrets read by " + sender_->describe());
     auto is_current = [this] {
       return !awaits_view(cluster())
-             && !awaits_version(core::feature{core::newest_epoch_format},
-                                cluster());
+             && !awaits_version(core::newest_reported_feature, cluster());
     };
     once_ready(is_current, terms, [this, in, to]() mutable {
       to.deliver(export_configuration(in, *sender_, cluster()));
@@ -503,6 +503,29 @@ admin_state::change_members(const wire::MemberRequest& in,
   return to;
 }
 
+admin_state::promise<wire::MemberReply>
+admin_state::finish_upgrade(const wire::MemberRequest& in,
+                            const change_terms& terms) {
+  auto to = self_->make_response_promise<wire::MemberReply>();
+  auto finish = [this, to, in](const epoch_outcome& outcome) mutable {
+    // After the reply, a client can use the new features through any node.
+    if (outcome.made && !in.dry_run())
+      reply_once_adopted(describe_upgrade(in, outcome), to);
+    else
+      to.deliver(describe_upgrade(in, outcome));
+  };
+  // The last member to be upgraded may still be connecting.
+  auto is_ready = [this, in] {
+    auto plan = plan_upgrade(in, cluster());
+    const auto* outcome = std::get_if<epoch_outcome>(&plan);
+    return outcome == nullptr || outcome->code != errc::unavailable;
+  };
+  once_ready(is_ready, terms, [this, in, terms, finish] {
+    propose(plan_upgrade(in, cluster()), in.dry_run(), terms, finish);
+  });
+  return to;
+}
+
 admin_state::promise<wire::RepairReply>
 admin_state::repair(const wire::RepairRequest& in) {
   if (std::exchange(last_repair_run_, in.run()) != in.run())
@@ -558,7 +581,9 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     },
     [this](const wire::MemberRequest& in, const change_terms& terms) {
       return if_permitted<wire::MemberReply>(in, [&] {
-        return change_members(in, terms);
+        return in.verb() == wire::MemberRequest::FINISH_UPGRADE
+                 ? finish_upgrade(in, terms)
+                 : change_members(in, terms);
       });
     },
     [this](const wire::UserRequest& in, const change_terms& terms) {

@@ -84,6 +84,8 @@ private:
                                const promise<wire::KeyspaceReply>& to);
   promise<wire::MemberReply> change_members(const wire::MemberRequest& in,
                                             const change_terms& terms);
+  promise<wire::MemberReply> finish_upgrade(const wire::MemberRequest& in,
+                                            const change_terms& terms);
   promise<wire::UserReply> change_users(const wire::UserRequest& in,
                                         const change_terms& terms);
   /// Logs the outcome with the name of the sender.

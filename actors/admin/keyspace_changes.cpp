@@ -4,6 +4,7 @@
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/ring/feature_support.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -34,10 +35,12 @@ core::feature_support support_in(const cluster_snapshot& cluster,
   if (core::has_feature(core::format_of(epoch), wanted))
     return {};
   return core::support_of(
-    wanted, epoch, cluster.node.self, [&cluster](core::member_index m) {
+    wanted, epoch, cluster.node.self,
+    [&cluster](core::member_index m) {
       return std::max(cluster.liveness.epoch_format(m),
                       cluster.node.cluster.peers[m].epoch_format.load());
-    });
+    },
+    cluster.node.cluster.version.current);
 }
 
 /// Empty if the keyspace's partitions can probably be closed at once. A closing
@@ -76,6 +79,8 @@ std::string why_unsupported(core::feature wanted,
   auto support = support_in(cluster, wanted);
   if (support.by_all())
     return {};
+  if (support.awaits_finish)
+    return core::unfinished_upgrade_error(wanted);
   // The first release reports no format.
   return "member "
          + cluster.view.at(support.older.value_or(support.lagging.front())).name
@@ -86,7 +91,7 @@ std::string why_unsupported(core::feature wanted,
 
 bool awaits_version(core::feature wanted, const cluster_snapshot& cluster) {
   auto support = support_in(cluster, wanted);
-  return !support.by_all() && !support.older;
+  return !support.lagging.empty() && !support.older;
 }
 
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,

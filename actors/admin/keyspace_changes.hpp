@@ -28,7 +28,7 @@ struct keyspace_plan {
   std::optional<core::feature> needs{};
 };
 
-/// Empty if every member is known to have the feature.
+/// Empty if the cluster may use the feature.
 std::string why_unsupported(core::feature wanted,
                             const cluster_snapshot& cluster);
 

@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/actors/admin/statistics.hpp"
+#include "covey/actors/admin/upgrade_changes.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/keyspace_fields.hpp"
@@ -270,6 +271,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   report_keyspaces(epoch, cluster.node.cluster.meters, out);
   report_partitions(cluster, out);
   to_wire(epoch, out);
+  *out.mutable_upgrade() = upgrade_status(cluster);
   report_scaling(*node.cluster.scaling(), out);
   out.mutable_balance()->MergeFrom(
     *node.cluster.partition_hosts.balance.lock());

@@ -102,7 +102,11 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   wire::UserReply reply;
   reply.set_id(in.id());
   auto& out = *reply.mutable_configuration();
-  out.set_epoch(core::encode(cluster.view.epoch()));
+  // Clients of 0.5.0 cannot read an epoch that has a version. Later clients
+  // take the version from `common_format`.
+  auto epoch = cluster.view.epoch();
+  epoch.version = 0;
+  out.set_epoch(core::encode(epoch));
   auto usable = core::features_where([&cluster](core::feature x) {
     return why_unsupported(x, cluster).empty();
   });

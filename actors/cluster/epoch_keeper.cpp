@@ -47,6 +47,7 @@ void epoch_keeper_state::on_loaded(const kept_rows& found) {
   if (!vote)
     return;
   ready_ = true;
+  version_.update(*store_.newest());
   rounds_.start(*vote);
   for (const auto& sink : sinks_)
     publish(sink);
@@ -64,6 +65,7 @@ void epoch_keeper_state::on_adopted(const core::epoch& before) {
         old != nullptr && ks.instance != 0
         && old->places.is_on() != ks.places.is_on())
       awaits_rollback_ = old->places.is_on();
+  version_.update(*store_.newest());
   note_offered();
   rounds_.start();
   peers_.on_adopted(before);
@@ -108,7 +110,8 @@ core::feature_support epoch_keeper_state::support_for_places() const {
     core::feature::partition_places, *store_.newest(), cx_.node->self,
     [this](core::member_index m) {
       return cx_.node->cluster.peers[m].epoch_format.load();
-    });
+    },
+    cx_.node->cluster.version.current);
 }
 
 bool epoch_keeper_state::allows_places(const core::epoch_change& change) const {
@@ -137,6 +140,12 @@ bool epoch_keeper_state::awaits_versions() {
   return cx_.now_ms() < founding_due_ms_;
 }
 
+core::changed_epoch
+epoch_keeper_state::next_with(const core::epoch_change& change) const {
+  return core::make_next(version_.with_version(*store_.newest()), change,
+                         allows_places(change));
+}
+
 void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
   if (!ready_ || queue_.size() >= cx_.config.max_waiting) {
     done.deliver(
@@ -160,7 +169,7 @@ void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
     return;
   }
   const auto& newest = store_.newest();
-  auto made = core::make_next(*newest, what.change, allows_places(what.change));
+  auto made = next_with(what.change);
   if (!made.next || what.dry_run) {
     auto out = made.next ? epoch_success(
                  newest, std::make_shared<core::epoch>(std::move(*made.next)))
@@ -194,8 +203,7 @@ std::optional<epoch_outcome> epoch_keeper_state::advance(queued_proposal& x) {
   if (x.before && x.bytes == core::encode(*newest))
     return epoch_success(x.before, newest);
   if (x.before != newest) {
-    auto made
-      = core::make_next(*newest, x.what.change, allows_places(x.what.change));
+    auto made = next_with(x.what.change);
     // If this node has skipped epochs, one of them may have made the change.
     if (!made.next && x.offered && x.before
         && x.before->id.number + 1 != newest->id.number)
@@ -281,6 +289,7 @@ void epoch_keeper_state::tick() {
     return;
   }
   store_.tick();
+  version_.update(*store_.newest());
   propose_own_changes();
   expire_proposals();
   claims_.tick();
@@ -297,8 +306,10 @@ epoch_keeper_actor::behavior_type epoch_keeper_state::start() {
     },
     [this](peer_up_atom, uint16_t m, const gossip_link_actor& link, uint64_t) {
       peers_.set_link(m, link);
-      if (ready_)
-        peers_.send_id(m);
+      if (!ready_)
+        return;
+      version_.update(*store_.newest());
+      peers_.send_id(m);
     },
     [this](peer_down_atom, uint16_t m) {
       peers_.set_link(m, gossip_link_actor{});

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/cluster/epoch_claims.hpp"
+#include "covey/actors/cluster/version_tracker.hpp"
 #include "covey/core/cluster/ring/feature_support.hpp"
 
 #include <caf/stateful_actor.hpp>
@@ -40,6 +41,8 @@ private:
   /// Whether a keyspace should be founded a little later, because it gets its
   /// defaults only if the versions of all members are known.
   bool awaits_versions();
+  /// The successor of the newest epoch that this node would propose.
+  core::changed_epoch next_with(const core::epoch_change& change) const;
   void propose(epoch_proposal& what, epoch_promise done);
   /// Answers or proposes the changes at the front of the queue.
   void work_queue();
@@ -56,6 +59,7 @@ private:
   epoch_peers peers_{cx_, store_};
   epoch_rounds rounds_{cx_, store_, peers_};
   epoch_claims claims_{cx_, store_, peers_, rounds_};
+  version_tracker version_{cx_};
   std::vector<epoch_sink_actor> sinks_;
   std::deque<queued_proposal> queue_;
   bool ready_ = false;

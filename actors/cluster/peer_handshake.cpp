@@ -4,6 +4,7 @@
 #include "covey/actors/node/kinship.hpp"
 #include "covey/core/cluster/gossip/run.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 namespace covey {
@@ -37,6 +38,8 @@ Message handshake_message(const link_context& cx, uint64_t session) {
   out.set_workers(node.worker.count());
   out.set_has_bus(node.redis_port != 0);
   out.set_has_surveyor(true);
+  out.set_newest_version(core::newest_epoch_format);
+  out.set_offered_version(node.cluster.version.offered());
   for (const auto& inc : node.disk.incarnations)
     out.add_incarnations(inc);
   return out;
@@ -85,7 +88,9 @@ std::string peer_handshake::check(const wire::PeerHello& in) const {
   if (cx_.peer().state == core::member_state::removed)
     return "the connecting node was removed from the cluster";
   auto error = check_epoch(in);
-  return error.empty() ? check_process(in.protocol(), in.run()) : error;
+  return error.empty()
+           ? check_process(in.protocol(), in.run(), in.newest_version())
+           : error;
 }
 
 std::string peer_handshake::check_epoch(const wire::PeerHello& in) const {
@@ -112,8 +117,8 @@ std::string peer_handshake::check_epoch(const wire::PeerHello& in) const {
   return {};
 }
 
-std::string peer_handshake::check_process(uint32_t protocol,
-                                          uint64_t run) const {
+std::string peer_handshake::check_process(uint32_t protocol, uint64_t run,
+                                          uint32_t newest_version) const {
   if (protocol != peer_protocol)
     return "peer protocol version " + std::to_string(protocol)
            + " is incompatible with version " + std::to_string(peer_protocol)
@@ -124,7 +129,15 @@ std::string peer_handshake::check_process(uint32_t protocol,
   if (!core::is_plausible_run(run))
     return "boot generation " + std::to_string(run)
            + " in the handshake is invalid";
-  return {};
+  return check_version(newest_version);
+}
+
+std::string peer_handshake::check_version(uint32_t newest_version) const {
+  const uint32_t needed = cx_.node->cluster.version.current;
+  if (newest_version >= needed)
+    return {};
+  return cx_.peer().name + " runs an older release than the cluster version "
+         + core::release_of(needed) + ": upgrade that node";
 }
 
 template <class Message>
@@ -192,7 +205,7 @@ peer_handshake::check(const wire::PeerWelcome& in,
   } else if (in.node() != cx_.peer().name || !is_peer) {
     out.error = "a different member responded at that address";
   } else {
-    out.error = check_process(in.protocol(), in.run());
+    out.error = check_process(in.protocol(), in.run(), in.newest_version());
   }
   out.is_expected = is_peer_behind_ || out.has_epoch || other;
   return out;

@@ -30,6 +30,9 @@ public:
   /// `dialled` is the address from which the welcome came.
   verdict check(const wire::PeerWelcome& in,
                 const core::member_address& dialled);
+  /// Returns the reason to refuse a peer whose program has this feature level,
+  /// or an empty string.
+  std::string check_version(uint32_t newest_version) const;
   /// Records the boot generations in a hello or welcome. Returns true if the
   /// peer has seen more of this node than its disk holds; the shards then need
   /// new incarnations, because they would repeat dots.
@@ -43,7 +46,8 @@ public:
 
 private:
   std::string check_epoch(const wire::PeerHello& in) const;
-  std::string check_process(uint32_t protocol, uint64_t run) const;
+  std::string check_process(uint32_t protocol, uint64_t run,
+                            uint32_t newest_version) const;
 
   const link_context& cx_;
   bool is_peer_behind_ = false;

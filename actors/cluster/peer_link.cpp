@@ -167,7 +167,11 @@ void peer_link_state::schedule_tick() {
 void peer_link_state::tick() {
   auto now = now_ms();
   if (phase_ == phase::up) {
-    if (auto why = channel_.tick(idle_ping_ms()); !why.empty())
+    // The peer may have been rolled back while the upgrade was being finished.
+    auto why = handshake_.check_version(cx_.signals().versions.load().newest);
+    if (why.empty())
+      why = channel_.tick(idle_ping_ms());
+    if (!why.empty())
       end_session(why);
     lanes_.tick();
   }
@@ -253,6 +257,10 @@ void peer_link_state::begin_session(const peer_link_actor& remote,
   session_features features{cx_.crosses_data_centres() && in.unpacks(),
                             in.reads_pieces(), in.reads_compact()};
   channel_.open({remote, session_, in.clock_us(), features});
+  cx_.signals().versions = handshake_versions{
+    std::max(in.newest_version(),
+             core::format_of(core::feature::first_release)),
+    in.offered_version()};
   announce_up(in.run(), in.has_surveyor(), in.has_bus());
   schedule_flush();
   if (handshake_.detect_data_loss(in))

@@ -9,6 +9,7 @@
 #include "covey/actors/node/partition_signals.hpp"
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
+#include "covey/actors/node/version_signals.hpp"
 #include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/caller_directory.hpp"
 
@@ -75,6 +76,9 @@ struct peer_state {
   /// Null: the member's own address. Use std::atomic_load and atomic_store.
   /// Written by: the gossiper.
   std::shared_ptr<const std::string> redis_host;
+  /// Written by: the peer's link, before it sets `up`. A reader that needs the
+  /// versions of the running process reads `up` first.
+  std::atomic<handshake_versions> versions{handshake_versions{}};
 
   bool supports(core::feature wanted) const {
     return core::has_feature(epoch_format, wanted);
@@ -90,6 +94,7 @@ struct peer_state {
     run = written = written_run = carriers_ms = 0;
     health = 0;
     epoch_format = 0;
+    versions = handshake_versions{};
     redis_port = 0;
     std::atomic_store(&redis_host, {});
     told.set({});
@@ -169,6 +174,7 @@ struct cluster_signals {
   std::atomic<uint32_t> token_format{0};
   partition_signals partition_hosts;
   keyspace_meters meters;
+  version_signals version;
   event_log events;
   /// Warnings and errors of the log. Separate, so that they displace no event.
   event_log warnings;

@@ -29,6 +29,9 @@ struct node_hooks {
     on_written_met;
   /// cluster_signals::token_format has changed.
   std::function<void(uint32_t format)> on_token_format;
+  /// Records the cluster version, which may be 0, and that the data directory
+  /// is no longer new. Returns whether both are on disk.
+  std::function<bool(uint32_t version)> store_version;
   /// This node has adopted an epoch that removes it.
   std::function<void()> on_removed;
   /// Set if there is an audit log.

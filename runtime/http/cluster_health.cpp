@@ -5,6 +5,7 @@
 #include "covey/messages/status/change_obstacles.hpp"
 #include "covey/messages/status/data_centres.hpp"
 #include "covey/messages/status/partition_geography.hpp"
+#include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -369,6 +370,15 @@ void find_standbys(const wire::StatusReply& status, cluster_health& out) {
        "continuous-backup.md#keep-a-standby"});
 }
 
+void find_unfinished_upgrade(const wire::UpgradeStatus& x,
+                             cluster_health& out) {
+  if (x.unfinished())
+    out.findings.push_back({severity::notice, "The upgrade is not finished",
+                            "The cluster version is " + x.cluster_version()
+                              + ", and " + upgrade_advice(x, '`') + '.',
+                            "upgrading.md#finish-the-upgrade"});
+}
+
 void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
   std::vector<std::string> full;
   std::vector<std::string> throttled;
@@ -436,6 +446,7 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   find_in_tables(survey.status, result);
   find_in_backups(survey, result);
   find_standbys(survey.status, result);
+  find_unfinished_upgrade(survey.status.upgrade(), result);
   find_outage_risks(survey.status, table, result);
   std::stable_sort(result.findings.begin(), result.findings.end(),
                    [](const finding& x, const finding& y) {

@@ -171,6 +171,8 @@ std::string status_json(const wire::StatusReply& status,
   json out{{"cluster", status.cluster()},
            {"node", status.node()},
            {"version", status.version()},
+           {"cluster_version", status.upgrade().cluster_version()},
+           {"upgrade_unfinished", status.upgrade().unfinished()},
            {"durability", status.durability()},
            {"epoch", std::to_string(status.epoch_generation()) + '.'
                        + std::to_string(status.epoch_number())},

@@ -75,8 +75,10 @@ void note_epoch(const node_config& config, uint64_t seed_hash,
     return;
   auto me = config.epoch.members[config.self].id;
   storage::failure error;
-  if (!storage::write_member(config.node.data_directory, {me, seed_hash, epoch},
-                             error))
+  auto replace = [&](storage::member_mark& x) {
+    x = {me, seed_hash, epoch, std::max(x.cluster_version, epoch.version)};
+  };
+  if (!storage::update_member(config.node.data_directory, {}, replace, error))
     spdlog::warn("node: continuing without updating the member file: {}",
                  error.text);
 }

@@ -85,7 +85,7 @@ CAF_TEST(a mark is read as it was written or not at all) {
   write(member_file, "x");
   CAF_CHECK(!read_member(directory, error));
   CAF_CHECK(error.kind == failure_kind::damage);
-  write(member_file, "coveymb2" + bytes.substr(8));
+  write(member_file, "coveymb3" + bytes.substr(8));
   CAF_CHECK(!read_member(directory, error));
   CAF_CHECK(error.kind == failure_kind::mend);
   forget_member(directory);

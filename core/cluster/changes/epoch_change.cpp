@@ -9,6 +9,8 @@
 #include "covey/core/cluster/changes/scaling_change.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/changes/vacancies.hpp"
+#include "covey/core/cluster/changes/version_change.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/core/cluster/ring/ring.hpp"
 
 #include <algorithm>
@@ -440,6 +442,18 @@ std::string why_unreadable(const epoch& from, const changer& made) {
   return {};
 }
 
+/// Empty if the change suits the cluster version.
+std::string why_version_forbids(const changer& made) {
+  const auto& next = made.next;
+  if (made.joiner_format < next.version)
+    return "the joining node runs an older version than the cluster version "
+           + release_of(next.version) + "; upgrade the node first";
+  auto used = feature{format_of(next)};
+  if (needs_cluster_version(used) && !has_feature(next.version, used))
+    return unfinished_upgrade_error(used);
+  return {};
+}
+
 std::string run_change(changer& with, const epoch_change& change) {
   return std::visit(
     [&with](const auto& x) {
@@ -492,6 +506,8 @@ changed_epoch make_next(const epoch& from, const epoch_change& change,
   if (auto error = update_places(from, change, allows_places, with);
       !error.empty())
     return refused_change(from, change, std::move(error));
+  if (auto error = why_version_forbids(with); !error.empty())
+    return {std::nullopt, std::move(error)};
   changed_epoch result;
   result.error = why_unreadable(from, with);
   result.is_temporary = !result.error.empty();

@@ -273,6 +273,13 @@ struct suspend_cache_owners {
   bool is_suspended = true;
 };
 
+/// Finishes an upgrade. It is refused if the epoch has a member that is not
+/// among `checked`, the members whose programs are known to have the version.
+struct raise_version {
+  uint32_t version = newest_epoch_format;
+  std::vector<uuid> checked;
+};
+
 using epoch_change = std::variant<
   add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
   remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
@@ -280,7 +287,7 @@ using epoch_change = std::variant<
   name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
   replace_voter, access_change, change_members, hold_joins, start_joins,
   finish_closing, cancel_closing, begin_split, end_split, begin_merge,
-  move_partitions, set_balancing, suspend_cache_owners>;
+  move_partitions, set_balancing, suspend_cache_owners, raise_version>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

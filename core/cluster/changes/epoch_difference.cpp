@@ -6,6 +6,7 @@
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/ring/member_address.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 
 #include <algorithm>
 
@@ -223,6 +224,10 @@ std::string difference(const epoch& from, const epoch& to) {
   if (result.empty() && recovered)
     return "the surviving data is fully replicated again after a forced "
            "removal";
+  // The first change in a new cluster also records the version, which is no
+  // news.
+  if (result.empty() && from.version != to.version)
+    return "the cluster version is " + release_of(to.version);
   if (result.empty() && from.changes.size() == to.changes.size())
     return "no change to members or keyspaces";
   return result.empty() ? "a change was cancelled" : result;

@@ -256,7 +256,8 @@ inline bool awaits_founding(const keyspace& x) {
 uint32_t group_of(const keyspace& x);
 
 struct epoch;
-/// The format that a node must read to use `x`: that of its newest feature.
+/// The level of the newest feature that `x` uses. To read `x`, a node needs
+/// this level and that of `x.version`.
 uint32_t format_of(const epoch& x);
 
 /// Id of the keyspace called `name`: 32 bits of the hash of it, frozen.
@@ -284,6 +285,10 @@ struct epoch {
   bool holds_joins = false;
   /// An operator keeps the balancer from moving partitions.
   bool pauses_balancing = false;
+  /// The cluster version: the feature level that every member must have, and
+  /// may use. It is 0 until an upgrade from 0.5.0 or earlier is finished, and
+  /// in the epochs from before all founders of a new cluster had met.
+  uint32_t version = 0;
 
   const keyspace* find_keyspace(std::string_view name) const;
   const keyspace* find_keyspace(uint32_t id) const;

@@ -21,6 +21,8 @@ constexpr uint8_t with_users = 2;
 constexpr uint8_t with_held_joins = 4;
 /// Added to the format if balancing is paused.
 constexpr uint8_t with_paused_balancing = 8;
+/// Added to the format if the cluster version follows.
+constexpr uint8_t with_cluster_version = 16;
 constexpr uint8_t delta_format = 128;
 /// In the kind of a change: it is in the batch of the previous entry. Releases
 /// that would run the entries one by one reject it as an unknown kind.
@@ -396,6 +398,12 @@ std::optional<epoch> parse(std::string_view bytes) {
   byte_reader in{bytes};
   epoch result;
   int version = in.u8();
+  if (version > with_cluster_version) {
+    version -= with_cluster_version;
+    result.version = in.u32();
+    if (!is_cluster_version(result.version))
+      return std::nullopt;
+  }
   result.pauses_balancing = version > with_paused_balancing;
   version -= result.pauses_balancing ? with_paused_balancing : 0;
   result.holds_joins = version > with_held_joins;
@@ -432,7 +440,10 @@ std::string encode(const epoch& x) {
   out.u8((x.scales.who ? scaled_format : epoch_format)
          + (x.access.empty() ? 0 : with_users)
          + (x.holds_joins ? with_held_joins : 0)
-         + (x.pauses_balancing ? with_paused_balancing : 0));
+         + (x.pauses_balancing ? with_paused_balancing : 0)
+         + (x.version != 0 ? with_cluster_version : 0));
+  if (x.version != 0)
+    out.u32(x.version);
   append(out, x.id);
   out.bytes(x.cluster);
   out.varint(x.members.size());
@@ -487,6 +498,8 @@ uint64_t epoch_hash(const epoch& x) {
     out.u8(1);
   if (x.pauses_balancing)
     out.u8(2);
+  if (x.version != 0)
+    out.u32(x.version);
   return hash64(text);
 }
 

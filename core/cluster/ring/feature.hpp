@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 namespace covey::core {
@@ -24,7 +25,24 @@ constexpr bool has_feature(uint32_t format, feature x) {
   return format >= format_of(x);
 }
 
-inline constexpr uint32_t newest_epoch_format = format_of(feature::release_0_5);
+inline constexpr uint32_t newest_epoch_format = std::max({
+#define COVEY_FEATURE(name, level, release, description) level,
+#include "covey/core/cluster/ring/features.def"
+});
+
+/// The last of the features that switch on once the members report them.
+inline constexpr feature newest_reported_feature = feature::release_0_5;
+
+/// Whether only the cluster version allows `x`, whatever the members report.
+constexpr bool needs_cluster_version(feature x) {
+  return x > newest_reported_feature;
+}
+
+/// Whether this program can run in a cluster whose version is `level`.
+constexpr bool is_cluster_version(uint64_t level) {
+  return level >= format_of(feature::cluster_version)
+         && level <= newest_epoch_format;
+}
 
 /// The features up to some level, such as those that a node may use.
 struct feature_set {

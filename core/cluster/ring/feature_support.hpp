@@ -13,22 +13,31 @@ struct feature_support {
   std::vector<member_index> lagging;
   /// The first lagging member that has reported its format.
   std::optional<member_index> older;
+  /// The feature needs a higher cluster version. No member is examined then.
+  bool awaits_finish = false;
 
   bool by_all() const {
-    return lagging.empty();
+    return !awaits_finish && lagging.empty();
   }
   /// Tolerates a minority that has never reported, because such members may be
   /// lost or not started yet.
   bool by_majority() const {
-    return !older && 2 * lagging.size() < members;
+    return !awaits_finish && !older && 2 * lagging.size() < members;
   }
 };
 
 /// `reported(m)` is the format that member `m` has reported, or 0.
+/// `version` is the cluster version, if the node knows a later one than `x`
+/// has.
 template <class Reported>
 feature_support support_of(feature wanted, const epoch& x, member_index self,
-                           Reported reported) {
+                           Reported reported, uint32_t version = 0) {
   feature_support result;
+  if (has_feature(std::max(version, x.version), wanted))
+    return result;
+  result.awaits_finish = needs_cluster_version(wanted);
+  if (result.awaits_finish)
+    return result;
   for (member_index m = 0; m < x.members.size(); ++m) {
     if (m == self || x.members[m].state == member_state::removed)
       continue;

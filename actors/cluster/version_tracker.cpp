@@ -1,0 +1,48 @@
+#include "covey/actors/cluster/version_tracker.hpp"
+
+#include "covey/actors/node/member_features.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
+
+namespace covey {
+
+void version_tracker::update(const core::epoch& newest) {
+  auto& shared = cx_.node->cluster.version;
+  const uint32_t before = shared.current;
+  shared.current = std::max(before, newest.version);
+  if (shared.current != 0)
+    shared.offer = 0;
+  if (shared.offer != 0) {
+    auto initial
+      = core::initial_version(newest, member_versions_of(newest, *cx_.node));
+    if (initial && store(*initial)) {
+      shared.current = *initial;
+      shared.offer = 0;
+    }
+  } else if (stored_ < shared.current) {
+    store(shared.current);
+  }
+  if (shared.current != before)
+    cx_.node->log->info("epoch-keeper: the cluster version is {}",
+                        core::release_of(shared.current));
+}
+
+core::epoch version_tracker::with_version(core::epoch newest) const {
+  newest.version
+    = std::max(newest.version, cx_.node->cluster.version.current.load());
+  return newest;
+}
+
+bool version_tracker::store(uint32_t version) {
+  constexpr uint64_t retry_ms = 10'000;
+  if (cx_.now_ms() < next_attempt_ms_)
+    return false;
+  const auto& hook = cx_.node->hooks.store_version;
+  if (hook && !hook(version)) {
+    next_attempt_ms_ = cx_.now_ms() + retry_ms;
+    return false;
+  }
+  stored_ = version;
+  return true;
+}
+
+} // namespace covey

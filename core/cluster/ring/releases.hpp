@@ -1,0 +1,29 @@
+// Translates between feature levels and the releases that operators know.
+
+#pragma once
+
+#include "covey/core/cluster/ring/feature.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace covey::core {
+
+/// The release that names a cluster version, such as "0.6.0". A cluster without
+/// a version may use the features up to 0.5.0, and is named after that release.
+std::string release_of(uint32_t version);
+
+/// The highest feature level of a release such as "0.6.0". The last number is
+/// ignored, because patch releases add no feature. Returns nothing if this
+/// program does not know the release.
+std::optional<uint32_t> level_of_release(std::string_view name);
+
+/// One sentence for each consequence of raising the cluster version.
+std::vector<std::string> irreversible_effects(uint32_t from, uint32_t to);
+
+/// The error for a request that needs a higher cluster version for `wanted`.
+std::string unfinished_upgrade_error(feature wanted);
+
+} // namespace covey::core

@@ -1,0 +1,73 @@
+#include "covey/runtime/startup/stored_version.hpp"
+
+#include "covey/storage/file_system.hpp"
+#include "covey/storage/member_file.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <cerrno>
+#include <unistd.h>
+
+namespace covey::runtime {
+
+namespace {
+
+/// DO NOT CHANGE: docs/internals/format/member.md.
+std::string new_marker_in(const std::string& directory) {
+  return directory + "/NEW";
+}
+
+storage::failure write_version(const node_config& config, uint64_t seed_hash,
+                               uint32_t version) {
+  const auto& directory = config.node.data_directory;
+  storage::failure error;
+  // The directories of the first release may have no member file.
+  storage::member_mark initial{config.epoch.members[config.self].id, seed_hash,
+                               config.epoch};
+  auto raise = [version](storage::member_mark& x) {
+    x.cluster_version = std::max(x.cluster_version, version);
+  };
+  if (version != 0 && !storage::update_member(directory, initial, raise, error))
+    return error;
+  auto marker = new_marker_in(directory);
+  if (::unlink(marker.c_str()) == 0)
+    storage::sync_directory_of(marker);
+  else if (auto code = errno; code != ENOENT)
+    return storage::refused("cannot remove " + marker, code);
+  return {};
+}
+
+} // namespace
+
+std::optional<stored_version> load_version(const std::string& directory,
+                                           bool is_first_start,
+                                           storage::failure& error) {
+  auto mark = storage::read_member(directory, error);
+  if (!error.empty())
+    return std::nullopt;
+  if (mark && mark->cluster_version != 0)
+    return stored_version{mark->cluster_version, false};
+  auto marker = new_marker_in(directory);
+  if (is_first_start && !storage::replace_file(marker, {}, error))
+    return std::nullopt;
+  return stored_version{0, storage::file_exists(marker)};
+}
+
+void attach_version(node_context& node, const node_config& config,
+                    const stored_version& stored) {
+  auto& version = node.cluster.version;
+  version.current
+    = std::max(stored.current, node.newest_view()->epoch().version);
+  if (stored.is_new && version.current == 0)
+    version.offer = core::newest_epoch_format;
+  node.hooks.store_version = [&config, seed_hash = node.seed_hash](uint32_t x) {
+    auto error = write_version(config, seed_hash, x);
+    if (!error.empty())
+      spdlog::warn("node: cannot record the cluster version, and will retry; "
+                   "check the disk: {}",
+                   error.text);
+    return error.empty();
+  };
+}
+
+} // namespace covey::runtime
