@@ -94,6 +94,24 @@ CAF_TEST(a mark is read as it was written or not at all) {
   CAF_CHECK_EQUAL(error.text, "");
 }
 
+CAF_TEST(an update keeps the other fields and a later version is refused) {
+  CAF_REQUIRE(write_member(directory, {{1, 2}, 7, sample_epoch()}, error));
+  auto raise_to = [this](uint32_t version) {
+    auto edit = [version](member_mark& x) {
+      x.cluster_version = version;
+    };
+    return update_member(directory, {}, edit, error);
+  };
+  CAF_REQUIRE(raise_to(core::newest_epoch_format));
+  auto stored = read_member(directory, error).value();
+  CAF_CHECK_EQUAL(stored.cluster_version, core::newest_epoch_format);
+  CAF_CHECK(stored.admitted() && stored.seed_hash == 7);
+  CAF_REQUIRE(raise_to(core::newest_epoch_format + 1));
+  CAF_CHECK(!read_member(directory, error));
+  CAF_CHECK(error.kind == failure_kind::mend);
+  CAF_CHECK(!raise_to(core::newest_epoch_format));
+}
+
 CAF_TEST(a directory that was used is told from one that was not ) {
   CAF_CHECK(is_unused(directory));
   write("LOCK", "1");

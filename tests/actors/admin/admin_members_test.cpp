@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.admin_members
 
+#include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/actors/gateway/gateway_fixture.hpp"
 
@@ -98,6 +99,19 @@ CAF_TEST(a node that cannot read strings in pieces joins only older members) {
       = ask(in).DebugString().find("older version") != std::string::npos;
     CAF_CHECK_EQUAL(is_too_old, format == core::newest_epoch_format);
   }
+}
+
+CAF_TEST(a new feature is refused with the command that allows it) {
+  for (auto& peer : node->cluster.peers)
+    peer.epoch_format = core::newest_epoch_format;
+  core::liveness_view all_up;
+  cluster_snapshot now{*node, *view, all_up};
+  constexpr auto wanted = core::feature::cluster_version;
+  CAF_CHECK_NOT_EQUAL(why_unsupported(wanted, now).find("covey upgrade finish"),
+                      std::string::npos);
+  CAF_CHECK(!awaits_version(wanted, now));
+  node->cluster.version.current = core::newest_epoch_format;
+  CAF_CHECK_EQUAL(why_unsupported(wanted, now), "");
 }
 
 CAF_TEST(a new member gets the epoch that has it) {

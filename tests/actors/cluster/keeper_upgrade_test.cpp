@@ -1,4 +1,4 @@
-// When the epoch keeper makes epochs that release 0.4 cannot read.
+// When the epoch keeper makes epochs that earlier releases cannot read.
 
 #define CAF_SUITE actors.keeper_upgrade
 
@@ -64,6 +64,24 @@ CAF_TEST(places stay off after balancing has ended) {
   CAF_CHECK(!decide(core::set_balancing{mode::end}));
   CAF_CHECK(!decide(core::begin_votes_anew{}));
   CAF_CHECK(decide(core::set_balancing{mode::resume}));
+}
+
+CAF_TEST(a new cluster uses its version once that is on disk) {
+  constexpr auto newest = core::newest_epoch_format;
+  auto is_writable = std::make_shared<bool>(false);
+  node->hooks.store_version = [is_writable](uint32_t) {
+    return *is_writable;
+  };
+  node->cluster.version.offer = newest;
+  for (auto& peer : node->cluster.peers)
+    peer.versions = handshake_versions{newest, newest};
+  meet(2, newest);
+  CAF_CHECK_EQUAL(node->cluster.version.current.load(), 0U);
+  *is_writable = true;
+  live_ms(10'000);
+  CAF_CHECK_EQUAL(node->cluster.version.current.load(), newest);
+  decide(core::found_keyspace{});
+  CAF_CHECK_EQUAL(outcomes.back().made->version, newest);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -40,6 +40,22 @@ CAF_TEST(a hello is welcomed and opens the session) {
   CAF_CHECK_EQUAL(coordinator.links, (names{"-0", "+0"}));
 }
 
+CAF_TEST(a peer below the cluster version is disconnected and refused) {
+  start(0);
+  greet(hello());
+  CAF_REQUIRE(up());
+  node->cluster.version.current = core::newest_epoch_format;
+  tick();
+  CAF_CHECK(!up());
+  auto in = hello();
+  greet(in);
+  CAF_CHECK(!up() && welcomed().code() != 0);
+  in.set_newest_version(core::newest_epoch_format);
+  greet(in);
+  tick();
+  CAF_CHECK(up());
+}
+
 CAF_TEST(other clusters members and epochs are refused and told why) {
   start(0);
   auto other_cluster = hello();
