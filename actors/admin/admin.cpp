@@ -515,10 +515,8 @@ admin_state::finish_upgrade(const wire::MemberRequest& in,
       to.deliver(describe_upgrade(in, outcome));
   };
   // The last member to be upgraded may still be connecting.
-  auto is_ready = [this, in] {
-    auto plan = plan_upgrade(in, cluster());
-    const auto* outcome = std::get_if<epoch_outcome>(&plan);
-    return outcome == nullptr || outcome->code != errc::unavailable;
+  auto is_ready = [this] {
+    return !upgrade_awaits_connections(cluster());
   };
   once_ready(is_ready, terms, [this, in, terms, finish] {
     propose(plan_upgrade(in, cluster()), in.dry_run(), terms, finish);

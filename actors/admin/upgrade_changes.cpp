@@ -22,6 +22,14 @@ wire::UpgradeStatus upgrade_status(const cluster_snapshot& cluster) {
   return out;
 }
 
+bool upgrade_awaits_connections(const cluster_snapshot& cluster) {
+  const auto& epoch = cluster.view.epoch();
+  return cluster.node.cluster.version.current < core::newest_epoch_format
+         && core::obstacle_to_version(core::newest_epoch_format, epoch,
+                                      member_versions_of(epoch, cluster.node))
+              .is_temporary;
+}
+
 change_plan plan_upgrade(const wire::MemberRequest& in,
                          const cluster_snapshot& cluster) {
   const auto& epoch = cluster.view.epoch();
@@ -35,7 +43,7 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
     return epoch_failure(errc::change_refused,
                          me.name + " knows no such release; its newest is "
                            + core::release_of(core::newest_epoch_format)
-                           + ". Check the version, or upgrade every member");
+                           + " (check the version, or upgrade every member)");
   const uint32_t current = cluster.node.cluster.version.current;
   if (*target <= current
       || !core::needs_cluster_version(core::feature{*target})) {
@@ -47,9 +55,7 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
   }
   if (auto obstacle = core::obstacle_to_version(*target, epoch, members);
       !obstacle.text.empty())
-    return epoch_failure(obstacle.is_temporary ? errc::unavailable
-                                               : errc::change_refused,
-                         obstacle.text + "; nothing was changed");
+    return epoch_failure(errc::change_refused, obstacle.text);
   core::raise_version change{*target, {}};
   for (const auto& m : epoch.members)
     change.checked.push_back(m.id);

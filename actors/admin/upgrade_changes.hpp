@@ -10,8 +10,11 @@ namespace covey {
 
 wire::UpgradeStatus upgrade_status(const cluster_snapshot& cluster);
 
+/// Whether only unreachable members keep an upgrade from being finished.
+bool upgrade_awaits_connections(const cluster_snapshot& cluster);
+
 /// The outcome is a success without an epoch if the cluster has the version
-/// already, and `unavailable` if the only obstacle is an unreachable member.
+/// already.
 change_plan plan_upgrade(const wire::MemberRequest& in,
                          const cluster_snapshot& cluster);
 

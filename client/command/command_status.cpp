@@ -11,6 +11,7 @@
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -84,6 +85,9 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     if (x.name() == "backup.failing" && value != 0)
       result.push_back("the archiver or standby reports an error" + advice);
   }
+  if (auto upgrade = upgrade_of(s); upgrade.unfinished())
+    result.push_back("the upgrade from " + upgrade.cluster_version()
+                     + " is not finished: " + upgrade_advice(upgrade, '\''));
   if (s.balance().paused())
     result.emplace_back(
       "balancing is paused; run 'covey balance resume' to continue");
@@ -102,6 +106,9 @@ std::string status_json(const wire::StatusReply& s,
                       {"run", s.run()},
                       {"uptime_s", s.uptime_s()},
                       {"durability", s.durability()}};
+  auto upgrade = upgrade_of(s);
+  object["cluster_version"] = upgrade.cluster_version();
+  object["upgrade_unfinished"] = upgrade.unfinished();
   object["members"] = ordered_json::array();
   for (auto& m : s.members())
     object["members"].push_back(member_json(m));

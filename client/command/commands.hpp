@@ -35,6 +35,7 @@ int run_moves(const options& opts, client& kv);
 int run_clients(const options& opts, client& kv);
 int run_autoscale(const options& opts, client& kv);
 int run_balance(const options& opts, client& kv);
+int run_upgrade(const options& opts, client& kv);
 int run_backup(const options& opts, client& kv);
 int run_restore(const options& opts, client& kv);
 int run_changes(const options& opts, client& kv);

@@ -71,6 +71,7 @@ int run(const options& opts) {
     {"backup", run_backup},
     {"restore", run_restore},
     {"may-stop", run_may_stop},
+    {"upgrade", run_upgrade},
     {"remove", run_member_change},
     {"decommission", run_member_change},
     {"weight", run_member_change},

@@ -79,6 +79,8 @@ void add_watch(CLI::App& app, options& out);
 void add_autoscale(CLI::App& app, options& out);
 void add_balance(CLI::App& app, options& out);
 
+void add_upgrade(CLI::App& app, options& out);
+
 /// `covey help get` as `covey get --help`, and `covey version`.
 std::vector<const char*> as_options(int argc, const char* const* argv);
 

@@ -441,6 +441,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     .add_option("--wait-s", out.for_s,
                 "Maximum time to wait for the node to become safe to stop")
     ->option_text("SECONDS");
+  add_upgrade(app, out);
   add_repair(app, raw);
   add_moves(app, out);
   add_backups(app, out);

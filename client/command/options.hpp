@@ -46,6 +46,15 @@ struct apply_options {
   uint32_t wait_s = 60;
 };
 
+struct upgrade_options {
+  /// The subcommand is finish. Otherwise only the state is shown.
+  bool finishes = false;
+  bool is_dry_run = false;
+  /// Empty: the newest release that a member runs.
+  std::string release;
+  uint32_t wait_s = 0;
+};
+
 /// The whole command line. Only client/command uses this type; the folders
 /// below take `common_arguments` or the arguments of one subcommand.
 struct options : common_arguments {
@@ -107,6 +116,7 @@ struct options : common_arguments {
   changes_options changes;
   certs_options certs;
   apply_options apply;
+  upgrade_options upgrade;
   // `parse_options` copies the common arguments into each of these.
   backup_arguments backup;
   restore_arguments restore;

@@ -78,7 +78,10 @@ std::optional<cluster_plan> cluster_plan::begin(const common_arguments& opts,
 
 cluster_plan::cluster_plan(core::epoch current,
                            wire::UserReply::Configuration node)
-  : epoch_(std::move(current)), node_(std::move(node)) {}
+  : epoch_(std::move(current)), node_(std::move(node)) {
+  if (core::needs_cluster_version(core::feature{node_.common_format()}))
+    epoch_.version = node_.common_format();
+}
 
 std::optional<core::keyspace>
 cluster_plan::keyspace(const std::string& name) const {

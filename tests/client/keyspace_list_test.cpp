@@ -74,7 +74,7 @@ CAF_TEST(a keyspace without local reads is named if there are data centres) {
 }
 
 CAF_TEST(a copy loses only the options that its cluster refuses) {
-  auto created = [](bool has_east, bool is_upgraded) {
+  auto created = [](bool has_east, bool knows_options) {
     covey::wire::KeyspaceRequest request;
     request.set_leaders("east");
     request.set_stale_reads("5s");
@@ -82,7 +82,7 @@ CAF_TEST(a copy loses only the options that its cluster refuses) {
       "restore", request, [&](const auto& x) {
         covey::wire::KeyspaceReply result;
         if ((!has_east && !x.leaders().empty())
-            || (!is_upgraded && !(x.leaders() + x.stale_reads()).empty()))
+            || (!knows_options && !(x.leaders() + x.stale_reads()).empty()))
           result.set_code(static_cast<uint32_t>(covey::errc::change_refused));
         return result;
       });

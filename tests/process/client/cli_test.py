@@ -30,6 +30,7 @@ COMMANDS = {
     "keys": ["--prefix", "--limit"],
     "count": ["--prefix"],
     "may-stop": ["NAME", "--wait-s"],
+    "upgrade": ["status", "finish"],
     "backup": ["DIR", "--full", "--rate"],
     "restore": ["DIR", "--at", "--as", "--replication", "--continue", "--skip-damaged"],
     "verify": ["DIR", "--at"],
