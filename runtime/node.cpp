@@ -410,8 +410,9 @@ node::start(const node_config& config, node_events events,
   x->directory = storage::data_directory::open(options, error);
   if (!x->directory)
     return nullptr;
-  auto stored = load_version(config.node.data_directory,
-                             x->directory->previous_run() == 0, error);
+  auto stored
+    = load_version(config.node.data_directory, x->directory->previous_run(),
+                   x->directory->run(), error);
   if (!stored) {
     x->directory->close();
     return nullptr;

@@ -45,7 +45,10 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
                            + core::release_of(core::newest_epoch_format)
                            + " (check the version, or upgrade every member)");
   const uint32_t current = cluster.node.cluster.version.current;
-  if (*target <= current
+  // If no epoch has the version yet, a member may have lost its record of it.
+  auto common = std::max(epoch.version,
+                         std::min(current, core::lowest_offer(epoch, members)));
+  if (*target <= common
       || !core::needs_cluster_version(core::feature{*target})) {
     epoch_outcome unchanged;
     unchanged.id = epoch.id;

@@ -27,8 +27,12 @@ void version_tracker::update(const core::epoch& newest) {
 }
 
 core::epoch version_tracker::with_version(core::epoch newest) const {
-  newest.version
-    = std::max(newest.version, cx_.node->cluster.version.current.load());
+  const uint32_t own = cx_.node->cluster.version.current;
+  // This node may have got its version under another list of members.
+  if (own > newest.version
+      && own
+           <= core::lowest_offer(newest, member_versions_of(newest, *cx_.node)))
+    newest.version = own;
   return newest;
 }
 

@@ -15,7 +15,8 @@ public:
   void update(const core::epoch& newest);
 
   /// `newest` with this node's cluster version, as the base of a proposal. This
-  /// is how the version of a new cluster enters its epochs.
+  /// is how the version of a new cluster enters its epochs, unless a member has
+  /// offered a lower one.
   core::epoch with_version(core::epoch newest) const;
 
 private:

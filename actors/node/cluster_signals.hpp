@@ -10,6 +10,7 @@
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/actors/node/version_signals.hpp"
+#include "covey/core/base/check.hpp"
 #include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/caller_directory.hpp"
 
@@ -80,7 +81,9 @@ struct peer_state {
   /// versions of the running process reads `up` first.
   std::atomic<handshake_versions> versions{handshake_versions{}};
 
+  /// Only for the features up to 0.5.0; member_features.hpp decides later ones.
   bool supports(core::feature wanted) const {
+    COVEY_CHECK(!core::needs_cluster_version(wanted));
     return core::has_feature(epoch_format, wanted);
   }
   /// An idle link to a suspected peer must check its connection at once.

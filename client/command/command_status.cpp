@@ -86,8 +86,8 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
       result.push_back("the archiver or standby reports an error" + advice);
   }
   if (auto upgrade = upgrade_of(s); upgrade.unfinished())
-    result.push_back("the upgrade from " + upgrade.cluster_version()
-                     + " is not finished: " + upgrade_advice(upgrade, '\''));
+    result.push_back("the upgrade is not finished: "
+                     + upgrade_advice(upgrade, '\''));
   if (s.balance().paused())
     result.emplace_back(
       "balancing is paused; run 'covey balance resume' to continue");

@@ -80,7 +80,7 @@ cluster_plan::cluster_plan(core::epoch current,
                            wire::UserReply::Configuration node)
   : epoch_(std::move(current)), node_(std::move(node)) {
   if (core::needs_cluster_version(core::feature{node_.common_format()}))
-    epoch_.version = node_.common_format();
+    epoch_.version = std::min(node_.common_format(), core::newest_epoch_format);
 }
 
 std::optional<core::keyspace>

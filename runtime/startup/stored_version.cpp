@@ -40,7 +40,7 @@ storage::failure write_version(const node_config& config, uint64_t seed_hash,
 } // namespace
 
 std::optional<stored_version> load_version(const std::string& directory,
-                                           bool is_first_start,
+                                           uint64_t previous_run, uint64_t run,
                                            storage::failure& error) {
   auto mark = storage::read_member(directory, error);
   if (!error.empty())
@@ -48,9 +48,22 @@ std::optional<stored_version> load_version(const std::string& directory,
   if (mark && mark->cluster_version != 0)
     return stored_version{mark->cluster_version, false};
   auto marker = new_marker_in(directory);
-  if (is_first_start && !storage::replace_file(marker, {}, error))
-    return std::nullopt;
-  return stored_version{0, storage::file_exists(marker)};
+  // The marker names the last start, so it expires when an older release runs.
+  // Without a valid marker, the operator has to raise the version, which is
+  // safe.
+  storage::failure problem;
+  auto is_new
+    = previous_run == 0
+      || storage::read_file(marker, problem) == std::to_string(previous_run);
+  if (is_new)
+    storage::replace_file(marker, std::to_string(run), problem);
+  else
+    ::unlink(marker.c_str());
+  if (!problem.empty())
+    spdlog::warn("node: if the cluster is new, it may need 'covey upgrade "
+                 "finish': {}",
+                 problem.text);
+  return stored_version{0, is_new};
 }
 
 void attach_version(node_context& node, const node_config& config,

@@ -15,10 +15,11 @@ struct stored_version {
   bool is_new = false;
 };
 
-/// Reads the state of an open data directory. With `is_first_start`, it marks
-/// the directory as new first. Returns nothing and sets `error` on failure.
+/// Reads the state of a data directory that this process has opened with the
+/// boot generation `run`. `previous_run` is 0 at the first start. Returns
+/// nothing and sets `error` on failure.
 std::optional<stored_version> load_version(const std::string& directory,
-                                           bool is_first_start,
+                                           uint64_t previous_run, uint64_t run,
                                            storage::failure& error);
 
 /// Gives `node` its cluster version, and the hook that stores a later one.

@@ -21,22 +21,27 @@ std::string first_member_names(const std::vector<std::string>& names) {
 
 } // namespace
 
+uint32_t lowest_offer(const epoch& x, const member_versions& members) {
+  COVEY_CHECK(members.size() == x.members.size());
+  auto result = newest_epoch_format;
+  for (size_t m = 0; m < members.size(); ++m)
+    if (x.members[m].state != member_state::removed && members[m].newest != 0)
+      result = std::min(result, members[m].offered);
+  return result;
+}
+
 std::optional<uint32_t> initial_version(const epoch& x,
                                         const member_versions& members) {
-  COVEY_CHECK(members.size() == x.members.size());
-  auto lowest = newest_epoch_format;
+  auto lowest = lowest_offer(x, members);
+  if (!is_cluster_version(lowest))
+    return 0;
   auto has_met_all = true;
   for (size_t m = 0; m < members.size(); ++m) {
     // An upgrade that replaces every machine leaves only new data directories.
     if (x.members[m].state == member_state::removed)
       return 0;
-    if (members[m].newest == 0)
-      has_met_all = false;
-    else
-      lowest = std::min(lowest, members[m].offered);
+    has_met_all = has_met_all && members[m].newest != 0;
   }
-  if (!is_cluster_version(lowest))
-    return 0;
   return has_met_all ? std::optional{lowest} : std::nullopt;
 }
 

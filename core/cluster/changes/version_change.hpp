@@ -28,6 +28,9 @@ struct member_version {
 /// By member index, with an entry for each member of the epoch and this node.
 using member_versions = std::vector<member_version>;
 
+/// The lowest offer among the current members that this node has met.
+uint32_t lowest_offer(const epoch& x, const member_versions& members);
+
 /// The version of a node on a new data directory, if `x` has none. The result
 /// is 0 if the cluster may have had a member of a release before 0.6.0, and
 /// nothing while that depends on a member that this node has not met.

@@ -31,10 +31,10 @@ class ClusterVersionTest(ProcessTest):
         return cluster
 
     def upgraded_cluster(self):
-        """Without the file NEW, n1 has the data directory that the last release would create."""
+        """An outdated file NEW tells n1 that the last release has used its data directory."""
         cluster = self.first_of_three()
         cluster["n1"].terminate()
-        (cluster["n1"].data / "NEW").unlink()
+        (cluster["n1"].data / "NEW").write_text("1")
         cluster.start()
         self.await_version(cluster, OLD)
         return cluster
@@ -89,6 +89,19 @@ class ClusterVersionTest(ProcessTest):
         self.restart_only_first(cluster)
         self.await_version(cluster, NEW)
         self.assertEqual(self.finish(cluster)["irreversible"], [])
+
+    def test_only_finish_ends_a_difference_between_members(self):
+        cluster = self.start_cluster(size=3)
+        self.await_version(cluster, NEW)
+        cluster["n3"].terminate()
+        (cluster["n3"].data / "MEMBER").unlink()
+        cluster["n3"].start()
+        cluster.wait_until_whole()
+        self.done(cluster.covey("keyspace", "add", "photos"))
+        wait_until(lambda: cluster.status("n3")["epoch_number"] > 1, 60, "n3 has the change")
+        self.assertTrue(cluster.status("n3")["upgrade_unfinished"])
+        self.finish(cluster)
+        self.await_version(cluster, NEW)
 
     def test_finish_needs_every_member_and_can_wait_for_one(self):
         cluster = self.upgraded_cluster()
