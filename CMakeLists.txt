@@ -292,6 +292,10 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   add_custom_command(OUTPUT ${console_source}
     COMMAND ${CMAKE_COMMAND} -DOUTPUT=${console_source} -P ${PROJECT_SOURCE_DIR}/runtime/http/embed.cmake
     DEPENDS ${console_files} runtime/http/embed.cmake VERBATIM)
+  # Ninja runs a generator only when no unit is ready. Unless an early library waits for this one,
+  # the runtime's long units start last, and the other cores idle at the end.
+  add_custom_target(covey_console_files DEPENDS ${console_source})
+  add_dependencies(covey_messages covey_console_files)
   set_source_files_properties(${console_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   covey_library(runtime ${sources} ${console_source}
                 LINKS covey_actors covey_dynamodb_port covey_redis covey_network spdlog::spdlog)

@@ -6,6 +6,7 @@ SHELL := /bin/bash
 JOBS ?= $(shell awk -v n=$$(nproc) '/^MemTotal/ {m = int($$2 / 2500000); print (m < 1 ? 1 : m < n ? m : n)}' /proc/meminfo)
 SEEDS ?= 200
 SANITIZER_SEEDS ?= 20
+export NINJA_STATUS ?= [%f of %t steps, %e s] $()
 folders := core messages storage actors runtime client tests bench examples
 sources = $(shell find $(folders) -name '*.[ch]pp')
 
@@ -26,6 +27,7 @@ demo: build ## Show a three-node cluster surviving the loss of a node
 
 .PHONY: build
 build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
+	@test -x build/release/coveyd || echo "Compiling covey with $(JOBS) jobs. The first build takes about 20 CPU minutes, and one step can take 3 minutes."
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey
 
 .PHONY: configure
@@ -224,6 +226,7 @@ test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.conversion_test
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.error_text_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_backup_test
 
 .PHONY: test-apps

@@ -273,7 +273,7 @@ set_tests_properties(tidy.docs PROPERTIES LABELS tidy)
 add_test(NAME tidy.reference COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/scripts/generate_reference.py
   ${PROJECT_BINARY_DIR} --check)
 set_tests_properties(tidy.reference PROPERTIES LABELS tidy)
-foreach(name class_sizes class_sizes_test clang_tidy_test guarantees_test)
+foreach(name class_sizes class_sizes_test clang_tidy_test guarantees_test shared_state)
   add_test(NAME tidy.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/${name}.py)
   set_tests_properties(tidy.${name} PROPERTIES LABELS tidy)
 endforeach()
