@@ -27,7 +27,7 @@ demo: build ## Show a three-node cluster surviving the loss of a node
 
 .PHONY: build
 build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
-	@test -x build/release/coveyd || echo "Compiling covey with $(JOBS) jobs. The first build takes about 20 CPU minutes, and one step can take 3 minutes."
+	@test -x build/release/coveyd || echo "Compiling covey with $(JOBS) jobs. The first build takes about 23 CPU minutes, and one step can take minutes."
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey
 
 .PHONY: configure
@@ -175,6 +175,11 @@ test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-soak, tes
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
 	@$(call run_tests,release,guarantees,4)
+
+.PHONY: test-rollback
+test-rollback: setup-all build ## Upgrade from the last release, roll back, and finish the upgrade (a part of test-slow)
+	@ctest --test-dir build/release --tests-regex '^process[.](release_from_git_history|rollback)$$' \
+	  --output-on-failure --no-tests=error
 
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release

@@ -68,11 +68,11 @@ std::optional<stored_version> load_version(const std::string& directory,
 
 void attach_version(node_context& node, const node_config& config,
                     const stored_version& stored) {
-  auto& version = node.cluster.version;
-  version.current
+  auto& shared = node.cluster.version;
+  shared.current
     = std::max(stored.current, node.newest_view()->epoch().version);
-  if (stored.is_new && version.current == 0)
-    version.offer = core::newest_epoch_format;
+  if (stored.is_new && shared.current == 0)
+    shared.offer = core::newest_epoch_format;
   node.hooks.store_version = [&config, seed_hash = node.seed_hash](uint32_t x) {
     auto error = write_version(config, seed_hash, x);
     if (!error.empty())

@@ -82,7 +82,7 @@ add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
   LABELS process TIMEOUT 3000 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR})
-set_tests_properties(process.upgrade process.upgrade_backup process.conversion process.region_upgrade PROPERTIES
+set_tests_properties(process.upgrade process.upgrade_backup process.conversion process.region_upgrade process.rollback PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)

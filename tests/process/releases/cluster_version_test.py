@@ -97,7 +97,7 @@ class ClusterVersionTest(ProcessTest):
         (cluster["n3"].data / "MEMBER").unlink()
         cluster["n3"].start()
         cluster.wait_until_whole()
-        self.done(cluster.covey("keyspace", "add", "photos"))
+        self.done(cluster.covey("keyspace", "add", "photos", "--replication", 3))
         wait_until(lambda: cluster.status("n3")["epoch_number"] > 1, 60, "n3 has the change")
         self.assertTrue(cluster.status("n3")["upgrade_unfinished"])
         self.finish(cluster)
