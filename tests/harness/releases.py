@@ -15,11 +15,12 @@ import tempfile
 from pathlib import Path
 
 from tests.harness import skips
-from tests.harness.programs import ROOT
+from tests.harness.programs import COVEYD, ROOT, run_program
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
-RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068"]
+RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068", "8519a4f5"]
+LAST_VERSION = "0.5.0"
 PROGRAMS = "coveyd", "covey"
 
 
@@ -30,6 +31,11 @@ class NotInHistory(Exception):
 def selected() -> list[str]:
     wanted = os.environ.get("COVEY_RELEASES") or RELEASES[-1]
     return RELEASES if wanted == "all" else wanted.split(",")
+
+
+def current_version() -> str:
+    """The version of the programs under test, such as "0.6.0"."""
+    return str(run_program([COVEYD, "--version"]).out.decode().split()[1])
 
 
 def extract(commit: str, source: Path) -> None:

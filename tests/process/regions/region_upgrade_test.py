@@ -1,33 +1,45 @@
 """A keyspace from before stale reads keeps its strong reads until its operator opts in."""
 
+import unittest
+
 from tests.harness import releases, skips
 from tests.harness.any_version import ClusterOfAnyVersion
-from tests.harness.cluster import Cluster, ProcessTest, wait_until
+from tests.harness.cluster import COVEYD, Cluster, ProcessTest, wait_until
 from tests.harness.regions import CENTRES, EVERYWHERE, WAIT_SECONDS, RegionCluster
 
 LAST_WITHOUT_STALE_READS = "19a2068"
+LACKS_STALE_READS = LAST_WITHOUT_STALE_READS in releases.selected()
+# The same release as in the upgrade test, so that only one has to be built.
+RELEASE = LAST_WITHOUT_STALE_READS if LACKS_STALE_READS else releases.RELEASES[-1]
 
 
 class UpgradeTest(ProcessTest):
     def install_release(self, cluster: Cluster) -> None:
         self.own(cluster)
         try:
-            releases.install(LAST_WITHOUT_STALE_READS, cluster.home / "release")
+            releases.install(RELEASE, cluster.home / "release")
         except releases.NotInHistory as missing:
             self.skipTest(str(missing))
 
     def test_a_node_that_has_started_with_stale_reads_rolls_back(self) -> None:
         cluster = ClusterOfAnyVersion(1, {"default": {"policy": "linearizable"}})
         self.install_release(cluster)
-        cluster.start()
-        self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "5s"))
-        cluster.terminate_all()
-        cluster.start()
-        self.done(cluster.covey("balance", "end"))
-        cluster.terminate_all()
-        cluster["n1"].program = str(cluster.home / "release/coveyd")
-        cluster.start()
+        release = str(cluster.home / "release/coveyd")
 
+        def restart(program: str) -> None:
+            cluster.terminate_all()
+            cluster["n1"].program = program
+            cluster.start()
+
+        restart(release)
+        restart(COVEYD)
+        self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "5s"))
+        restart(COVEYD)
+        if LACKS_STALE_READS:
+            self.done(cluster.covey("balance", "end"))
+        restart(release)
+
+    @unittest.skipUnless(LACKS_STALE_READS, skips.LEFT_TO_ANOTHER_RUN + "make test-upgrades")
     def test_an_existing_keyspace_stays_strong_until_it_opts_in(self) -> None:
         cluster = RegionCluster(CENTRES, {"default": EVERYWHERE})
         self.install_release(cluster)

@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import json
 import lzma
+import re
 import unittest
 from collections.abc import Iterator
 
@@ -43,13 +44,16 @@ class ReleasedDataTest(ReleaseCase):
     def pairs(self, keyspace: str, *command: str) -> list[str]:
         return [f"{x['key']} {x.get('value')}" for x in json_lines(self.covey(keyspace, *command))]
 
+    def digest(self, keyspace: str) -> str:
+        text = "".join(f"{line}\n" for line in sorted(self.pairs(keyspace, "export")))
+        return hashlib.md5(text.encode()).hexdigest()
+
     def probe_partitions(self) -> Iterator[str]:
         """A split keyspace with a feed, an ordered keyspace, and a string in pieces."""
         for name in "orders", "events":
             self.covey(name, "restore", str(self.home / "backups"), "--as", f"{name}-restored")
         for name in "orders", "orders-restored":
-            text = "".join(f"{line}\n" for line in sorted(self.pairs(name, "export")))
-            yield hashlib.md5(text.encode()).hexdigest()
+            yield self.digest(name)
         for name in "events", "events-restored":
             keys = self.covey(name, "keys", "--from", "day:047", "--to", "day:053", "--reverse")
             yield from keys.decode().splitlines()
@@ -80,12 +84,28 @@ class ReleasedDataTest(ReleaseCase):
             ]
         yield from (json.dumps(x, sort_keys=True) for x in results)
 
-    def check_probes(self) -> None:
-        *expected, access_key, grant = (self.store / "probe.expected").read_text().splitlines()
-        self.assertEqual([*self.probe_partitions(), *self.probe_ports()], expected)
+    def probe_users(self) -> list[str]:
+        """The ID of an access key, and a grant on a table."""
         users = self.covey("default", "user", "list").decode()
-        self.assertIn(access_key, users)
-        self.assertIn(grant, users)
+        return sorted(re.findall("COVY[A-Z0-9]+|dynamodb/Orders=write", users))
+
+    def probe_options(self) -> list[str]:
+        """The tagged keyspace options that differ from their defaults."""
+        option = '^(?:eviction|stale-reads|table-max-mb) = "(?!auto|noeviction).+"$'
+        description = self.covey("default", "describe").decode()
+        return sorted(set(re.findall(option, description, re.MULTILINE)))
+
+    def probe_archive(self) -> str:
+        key = "--encryption-key-file", str(self.home / "archive.key")
+        moment = "--at", (self.home / "archive.time").read_text().strip()
+        self.covey("jobs", "restore", str(self.home / "archive"), *key, *moment, "--as", "point")
+        return self.covey("point", "get", "archived").decode()
+
+    def check_probes(self) -> None:
+        found = [*self.probe_partitions(), *self.probe_ports(), *self.probe_users()]
+        if (self.home / "archive").exists():
+            found += [self.digest("evicting"), *self.probe_options(), self.probe_archive()]
+        self.assertEqual(found, (self.store / "probe.expected").read_text().splitlines())
 
     def test_a_store_of_the_release_reads_the_same(self) -> None:
         for number in 1, 2, 3:

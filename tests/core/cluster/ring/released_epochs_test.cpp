@@ -49,6 +49,7 @@ CAF_TEST(the epochs of all releases keep their bytes and hashes and formats) {
   CAF_CHECK_EQUAL(formats["056316c"], 2U);
   CAF_CHECK_EQUAL(formats["71a5e4d"], 7U);
   CAF_CHECK_EQUAL(formats["19a2068"], 15U);
+  CAF_CHECK_EQUAL(formats["8519a4f5"], 16U);
 }
 
 } // namespace released_epochs_test
