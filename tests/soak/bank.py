@@ -111,7 +111,7 @@ class Bank:
         return [self.session.client(service, endpoint_url=x, **options) for x in urls]
 
     def limit_stream(self) -> None:
-        """The previous release lacks this tag."""
+        """Shortens the retention of the stream, so that disk use levels off."""
         tags = sdk.tags({"covey:stream-retention-s": "600"})
         self.clients[0].tag_resource(ResourceArn=self.arn, Tags=tags)
 

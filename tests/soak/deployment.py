@@ -12,10 +12,10 @@ from tests.harness.any_version import NodeOfAnyVersion
 from tests.harness.links import Links
 from tests.harness.node import PORT_POOL
 from tests.harness.preset_cluster import FlagsNode, PresetCluster
-from tests.harness.programs import COVEYD, json_lines, record_bytes, wait_until
+from tests.harness.programs import COMMAND_SECONDS, COVEYD, json_lines, record_bytes, wait_until
 from tests.harness.regions import EVERYWHERE
 
-RELEASE = "19a2068"
+RELEASE = releases.RELEASES[-1]
 CENTRES = {"n1": "east", "n2": "west", "n3": "north", "n4": "east"}
 FAR_PAIRS = [(x, y) for x, y in itertools.permutations(CENTRES, 2) if CENTRES[x] != CENTRES[y]]
 ROUND_TRIP_MS = 40
@@ -25,27 +25,6 @@ PASSWORD = "a-long-password"
 
 class SoakNode(NodeOfAnyVersion, FlagsNode):
     workers = 1
-
-    def command(self, **replaced: Any) -> list[str]:
-        if self.program == COVEYD:
-            return super().command(**replaced)
-        # The release has neither --certs nor combined presets.
-        certs = self.knobs["certs"]
-        settings = {
-            "preset": "redis",
-            "runtime.workers": self.workers,
-            "node.port": self.port,
-            "security.ca-file": f"{certs}/ca.crt",
-            "security.certificate": f"{certs}/{self.name}.crt",
-            "security.key": f"{certs}/{self.name}.key",
-            "security.client-certificate": "optional",
-            "memcached.keyspace": "memcached",
-            "keyspaces.memcached.policy": "cache",
-            "keyspaces.dynamodb.policy": "linearizable",
-            "keyspaces.dynamodb.ordered": "true",
-            "keyspaces.dynamodb.splits": "auto",
-        }
-        return [x for x in super().command(**settings | replaced) if not x.startswith("--certs=")]
 
 
 class SecureCluster(PresetCluster):
@@ -77,11 +56,12 @@ class Deployment(SecureCluster):
         self.founders = list(self)
         members = ",".join(f"{x.name}={x.address} dc={CENTRES[x.name]}" for x in self)
         for node in *self.founders, self.spare:
-            # The release has no --join.
+            # The list of members names the data centre of each founder.
             del node.knobs["join"]
             node.knobs |= {
                 "cluster.members": members,
                 "cluster.join": self.addresses(),
+                "runtime.workers": node.workers,
                 "node.data-centre": CENTRES[node.name],
                 "keyspaces.default.replication": EVERYWHERE["replication"],
                 "keyspaces.dynamodb.replication": EVERYWHERE["replication"],
@@ -103,7 +83,7 @@ class Deployment(SecureCluster):
         self.wait_until_may_stop(self["n1"])
 
     def add_users(self) -> tuple[str, str]:
-        """The release has no `covey apply`. Returns the ID and secret of the access key."""
+        """Adds the users that applications log in as. Returns the access key's ID and secret."""
         (self.home / "password").write_text(PASSWORD)
         self.run("certs", self.certs, "--client", "pages")
         self.run(*"user add jobs --password-stdin --grant default=write".split(), stdin=PASSWORD)
@@ -120,6 +100,15 @@ class Deployment(SecureCluster):
         node.terminate()
         node.program = COVEYD
         self.start_node(node)
+
+    def finish_upgrade(self) -> None:
+        def is_finished(node: Any) -> bool:
+            status = self.status(node.name)
+            return bool(status and not status["upgrade_unfinished"])
+
+        assert not any(map(is_finished, self)), "the upgrade has finished without the command"
+        self.run("upgrade", "finish", "--wait-s", COMMAND_SECONDS)
+        wait_until(lambda: all(map(is_finished, self)), WAIT_SECONDS, "the upgrade is finished")
 
     def apply_description(self) -> None:
         self.run("apply", shutil.copy(Path(__file__).with_name("cluster.conf"), self.home))

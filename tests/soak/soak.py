@@ -68,6 +68,9 @@ class Soak:
             report(f"upgrade {node.name} from {RELEASE}")
             self.cluster.upgrade(node)
             self.wait_for_progress()
+        report("finish the upgrade")
+        self.cluster.finish_upgrade()
+        self.wait_for_progress()
 
     def run_round(self, monitoring: Monitoring, backup: Backup) -> None:
         plan = [

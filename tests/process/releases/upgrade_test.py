@@ -1,8 +1,9 @@
-"""The nodes of a release can be replaced one by one, and one back again, while clients of both
-versions keep running. releases.py provides the programs."""
+"""The nodes of a release can be replaced one by one, and one back again, and the upgrade can be
+finished, while clients of both versions keep running. releases.py provides the programs."""
 
 import contextlib
 import itertools
+import json
 import pathlib
 import shutil
 import threading
@@ -129,7 +130,15 @@ class MemcachedCounting(Counting):
         return int(reply) if reply.isdigit() else None
 
 
+def wait_for_progress(threads: list[Load | Counting]) -> None:
+    goals = [(x, x.done + 5) for x in threads]
+    wait_until(lambda: all(x.done >= n for x, n in goals), START_SECONDS, "all progress")
+
+
 class UpgradeTest(ReleaseCase):
+    def is_unfinished(self) -> bool:
+        return bool(json.loads(self.covey("default", "status", "--json"))["upgrade_unfinished"])
+
     def check_counter(self, clients: list[Counting]) -> None:
         least = sum(x.done for x in clients)
         most = least + sum(x.failed for x in clients)
@@ -174,8 +183,15 @@ class UpgradeTest(ReleaseCase):
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
-            goals = [(x, x.done + 5) for x in threads]
-            wait_until(lambda: all(x.done >= n for x, n in goals), START_SECONDS, "all progress")
+            wait_for_progress(threads)
+        # The policies of released versions do not wait for `covey upgrade finish`.
+        for policy, addition in zip(new_policies, additions):
+            wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
+            self.covey(policy, "put", "key", "value")
+        self.assertTrue(self.is_unfinished())
+        self.covey("default", "upgrade", "finish", "--wait-s", str(START_SECONDS))
+        wait_until(lambda: not self.is_unfinished(), START_SECONDS, "the upgrade is finished")
+        wait_for_progress(threads)
         for thread in threads:
             thread.over.set()
             thread.join()
@@ -183,9 +199,6 @@ class UpgradeTest(ReleaseCase):
             self.check_counter([x for x in counters if x.keyspace == name])
         for client in clients:
             self.assertEqual(client.failures, [], self.logs())
-        for policy, addition in zip(new_policies, additions):
-            wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
-            self.covey(policy, "put", "key", "value")
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
