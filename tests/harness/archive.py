@@ -31,8 +31,8 @@ def seconds_of(text: str) -> float:
 class Service:
     """A `covey` command that runs until it is stopped. Its output lasts across restarts."""
 
-    def __init__(self, cluster: Any, *arguments: object) -> None:
-        self.command = [COVEY, "--node", cluster.addresses(), *cluster.options, "--json"]
+    def __init__(self, cluster: Any, *arguments: object, program: str = COVEY) -> None:
+        self.command = [program, "--node", cluster.addresses(), *cluster.options, "--json"]
         self.command += map(str, arguments)
         self.home = pathlib.Path(tempfile.mkdtemp(dir=cluster.home))
         self.start()

@@ -1,0 +1,314 @@
+"""Until `covey upgrade finish`, the programs of the last release can replace the current ones with
+no other step. Afterwards, and in a new cluster, that release's nodes are refused."""
+
+import json
+import pathlib
+import tempfile
+import time
+import unittest
+from typing import Any
+
+from tests.harness import releases, sample_data, skips
+from tests.harness.any_version import ClusterOfAnyVersion
+from tests.harness.archive import Service, time_text
+from tests.harness.cluster import ProcessTest
+from tests.harness.programs import BIN, Outcome, json_lines, record_bytes, run_program, wait_until
+
+WAIT_SECONDS = 120
+# Shorter than the harness's limit for a command, so that a failure shows the command's reason.
+WAIT = "--wait-s", 50
+DESCRIPTION = """
+[keyspaces.added]
+policy = "linearizable"
+eviction = "allkeys-lru"
+feed = "keys"
+max-mb = 100
+stale-reads = "5s"
+
+[keyspaces.lww]
+max-rate = 100000
+
+[users.shop]
+certificate = true
+grants = ["added=write"]
+"""
+
+
+class VersionCase(ProcessTest):
+    """`old` is the folder with the last release's programs, and `BIN` has the current ones."""
+
+    old: pathlib.Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.old = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "release"
+        try:
+            releases.install(releases.RELEASES[-1], cls.old)
+        except releases.NotInHistory as missing:
+            raise unittest.SkipTest(str(missing)) from None
+
+    def found(self, *founders: pathlib.Path, keyspaces: Any = sample_data.KEYSPACES) -> None:
+        """Starts a cluster with one node for each folder of programs, as `self.cluster`."""
+        replicated = {name: x | {"replication": len(founders)} for name, x in keyspaces.items()}
+        if "cache" in keyspaces:
+            replicated["cache"] = keyspaces["cache"]
+        self.cluster = ClusterOfAnyVersion(len(founders), replicated)
+        self.own(self.cluster)
+        for node, programs in zip(self.cluster, founders):
+            node.program = str(programs / "coveyd")
+            if keyspaces is sample_data.KEYSPACES:
+                sample_data.add_ports(node)
+        self.cluster.start()
+
+    def covey(self, programs: pathlib.Path, *arguments: object) -> bytes:
+        options = "--node", self.cluster.addresses(), "--timeout-ms", "30000"
+        return bytes(self.done(run_program([programs / "covey", *options, *map(str, arguments)])))
+
+    def start(self, name: str, programs: pathlib.Path) -> None:
+        self.cluster[name].program = str(programs / "coveyd")
+        self.cluster[name].start()
+        self.cluster.wait_until_whole()
+
+    def replace(self, programs: pathlib.Path, *names: str) -> None:
+        for name in names:
+            self.covey(programs, "may-stop", name, *WAIT)
+            self.cluster[name].terminate()
+            self.start(name, programs)
+
+    def status(self, name: str = "n1") -> Any:
+        return wait_until(lambda: self.cluster.status(name), WAIT_SECONDS, f"{name} responds")
+
+    def check_unfinished(self, *names: str) -> None:
+        for status in map(self.status, names or self.cluster.nodes):
+            self.assertEqual(status["cluster_version"], releases.LAST_VERSION)
+            self.assertTrue(status["upgrade_unfinished"])
+            self.assertEqual(status["statistics"]["cluster.upgrade_unfinished"], 1)
+
+    def wait_until_finished(self) -> None:
+        version = releases.current_version()
+        for name in self.cluster.nodes:
+            what = f"{name} reports the cluster version {version}"
+            wait_until(lambda: self.status(name)["cluster_version"] == version, WAIT_SECONDS, what)
+            self.assertFalse(self.status(name)["upgrade_unfinished"])
+
+    def check_old_node_refuses_directory(self, name: str) -> None:
+        """Requires that the node is stopped."""
+        node = self.cluster[name]
+
+        def files() -> dict[str, int]:
+            # LOCK holds the ID of the last process that has tried to open the directory.
+            return {x.name: hash(x.read_bytes()) for x in node.data.iterdir() if x.name != "LOCK"}
+
+        before = files()
+        node.program = str(self.old / "coveyd")
+        outcome = node.start_refused()
+        self.assertEqual(outcome.code, 1, outcome)
+        self.assertIn("newer version", outcome.err)
+        self.assertEqual(files(), before)
+
+    def check_old_node_cannot_join(self) -> None:
+        node = self.cluster.add_joiner("late")
+        del self.cluster.nodes[node.name]
+        node.knobs = {}
+        node.program = str(self.old / "coveyd")
+        outcome = node.start_refused()
+        self.assertEqual(outcome.code, 1, outcome)
+        self.assertRegex(outcome.err, "older|upgrade")
+        self.assertEqual({x["name"] for x in self.status()["members"]}, set(self.cluster.nodes))
+
+
+class RollbackTest(VersionCase):
+    def setUp(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.archive, self.backups = folder / "archive", folder / "backups"
+        self.description = folder / "cluster.conf"
+        self.description.write_text(DESCRIPTION)
+
+    def start_archiver(self, programs: pathlib.Path) -> Service:
+        arguments = "backup", self.archive, "--follow", "--every", "1s", "--scan-every", "5s"
+        archiver = Service(self.cluster, *arguments, program=str(programs / "covey"))
+        self.addCleanup(archiver.close)
+        return archiver
+
+    def archived_time(self) -> str:
+        """Waits until the archive has all linearizable writes, and returns a time that has them."""
+        now = time.time()
+        wait_until(
+            lambda: self.status()["statistics"]["backup.newest_point_s"] > now,
+            WAIT_SECONDS,
+            "the archive has all writes",
+        )
+        return time_text(time.time())
+
+    def exported(self, programs: pathlib.Path, keyspace: str) -> list[tuple[bytes, bytes]]:
+        lines = self.covey(programs, "--keyspace", keyspace, "export")
+        return sorted(map(record_bytes, json_lines(lines)))
+
+    def contents(self, programs: pathlib.Path) -> dict[str, object]:
+        # Nodes also change the rows of the DynamoDB keyspace in the background.
+        names = {*sample_data.STORED_KEYSPACES, "added"} - {"dynamodb"}
+        return {x: self.exported(programs, x) for x in names}
+
+    def restored_by_old(self, keyspace: str, name: str, *source: object) -> object:
+        self.covey(self.old, "--keyspace", keyspace, "restore", *source, "--as", name)
+        return self.exported(self.old, name)
+
+    def upgrade_all(self) -> None:
+        """Restarts all nodes at once, which is faster. upgrade_test.py replaces them one by one."""
+        self.cluster.terminate_all()
+        for node in self.cluster:
+            node.program = str(BIN / "coveyd")
+        self.cluster.start()
+
+    def change_configuration(self) -> None:
+        self.covey(BIN, "apply", self.description)
+        self.covey(BIN, "keyspace", "split", "default")
+        sample_data.add_ports(self.cluster.add_joiner("n4"))
+        self.start("n4", BIN)
+
+        def has_joined() -> bool:
+            members = json.loads(self.covey(BIN, "members", "--json"))["members"]
+            return [x["state"] for x in members] == ["up"] * 4
+
+        wait_until(has_joined, WAIT_SECONDS, "n4 has joined")
+
+    def test_an_unfinished_upgrade_is_rolled_back_and_later_finished(self) -> None:
+        self.found(self.old, self.old, self.old)
+        sample_data.write(self.cluster, "n1", "before")
+        self.covey(self.old, "backup", self.backups)
+        archiver = self.start_archiver(self.old)
+        self.archived_time()
+
+        archiver.stop()
+        self.upgrade_all()
+        archiver = self.start_archiver(BIN)
+        self.change_configuration()
+        self.covey(BIN, "upgrade", "finish", "--dry-run", *WAIT)
+        sample_data.write(self.cluster, "n4", "upgraded")
+        self.covey(BIN, "--keyspace", "added", "set", "key", "text")
+        # The next scan may have begun before the writes.
+        scans = len(archiver.points("lww")) + 2
+        self.covey(BIN, "backup", self.backups)
+        wait_until(lambda: len(archiver.points("lww")) >= scans, WAIT_SECONDS, "lww is archived")
+        upgraded_time = self.archived_time()
+        contents, description = self.contents(BIN), self.covey(self.old, "describe")
+        self.check_unfinished()
+
+        archiver.stop()
+        self.cluster["n2"].kill()
+        self.start("n2", self.old)
+        self.replace(self.old, "n4", "n1", "n3")
+        self.assertEqual(self.contents(self.old), contents)
+        self.assertEqual(self.covey(self.old, "describe"), description)
+        sample_data.check(self.cluster, "n4", "before", "upgraded")
+        archiver = self.start_archiver(self.old)
+        sample_data.write(self.cluster, "n2", "rolled-back")
+        self.check_old_client_restores(upgraded_time, contents)
+
+        self.upgrade_all()
+        self.covey(BIN, "upgrade", "finish", *WAIT)
+        self.wait_until_finished()
+        self.check_old_nodes_are_refused()
+        sample_data.check(self.cluster, "n3", "before", "upgraded", "rolled-back")
+        self.check_old_client_works()
+        archiver.stop()
+
+    def check_old_client_restores(self, upgraded_time: str, upgraded: dict[str, object]) -> None:
+        """Both locations hold what the old and the current version have written in turn."""
+        newest = self.restored_by_old("default", "new", self.archive, "--at", self.archived_time())
+        self.assertEqual(newest, self.exported(self.old, "default"))
+        for name in "default", "lww":
+            rows = self.restored_by_old(name, f"{name}-point", self.archive, "--at", upgraded_time)
+            self.assertEqual(rows, upgraded[name])
+        for location in self.archive, self.backups:
+            self.covey(self.old, "verify", location)
+        source = self.cluster
+        self.found(self.old)
+        self.covey(self.old, "restore", self.backups, "--replication", 1)
+        sample_data.check(self.cluster, "n1", "before", "upgraded")
+        self.cluster.terminate_all()
+        self.cluster = source
+
+    def check_old_nodes_are_refused(self) -> None:
+        self.cluster["n3"].kill()
+        self.check_old_node_refuses_directory("n3")
+        self.start("n3", BIN)
+        self.check_old_node_cannot_join()
+
+    def check_old_client_works(self) -> None:
+        sample_data.write(self.cluster, "n1", "finished")
+        self.covey(self.old, "set", "old-client", "text")
+        self.assertEqual(self.covey(self.old, "get", "old-client"), b"text")
+        self.description.write_text(DESCRIPTION.replace("max-mb = 100", "max-mb = 123"))
+        self.covey(self.old, "apply", self.description)
+        self.assertIn(b"max-mb = 123", self.covey(self.old, "describe"))
+        self.covey(self.old, "backup", self.backups)
+        rows = self.exported(BIN, "default")
+        self.assertEqual(self.restored_by_old("default", "backup", self.backups), rows)
+        point = self.restored_by_old("default", "point", self.archive, "--at", self.archived_time())
+        self.assertEqual(point, rows)
+
+
+class FoundingTest(VersionCase):
+    def finish(self, *options: object) -> Outcome:
+        return self.cluster.covey("upgrade", "finish", *options)
+
+    def check_finish_is_refused(self, member: str) -> None:
+        for outcome in self.finish(), self.finish("--dry-run"):
+            self.assertNotEqual(outcome.code, 0, outcome)
+            self.assertIn(member, outcome.err)
+        self.check_unfinished("n1", "n2")
+
+    def test_mixed_founders_finish_only_on_command_while_all_are_up_and_new(self) -> None:
+        self.found(BIN, BIN, self.old)
+        sample_data.write(self.cluster, "n1", "mixed")
+        sample_data.check(self.cluster, "n3", "mixed")
+        self.check_finish_is_refused("n3")
+
+        self.replace(BIN, "n3")
+        self.done(self.finish("--dry-run", *WAIT))
+        # The Helm chart runs this command if the value of the previous upgrade is left in place.
+        self.done(self.finish("--to", releases.LAST_VERSION))
+        self.check_unfinished()
+        self.assertIn(b"covey upgrade finish", self.covey(BIN, "status"))
+
+        # The last that the other members have heard from n3 is that it runs the new version.
+        node = self.cluster["n3"]
+        node.kill()
+        self.check_finish_is_refused("n3")
+        node.program = str(self.old / "coveyd")
+        node.start()
+        wait_until(node.is_ready, WAIT_SECONDS, "n3 is rolled back")
+        self.check_finish_is_refused("n3")
+
+        waiting = self.enterContext(self.cluster.start_covey("upgrade", "finish", *WAIT, via="n3"))
+        self.addCleanup(waiting.kill)
+        self.replace(BIN, "n3")
+        _, errors = waiting.communicate(timeout=WAIT_SECONDS)
+        self.assertEqual(waiting.returncode, 0, errors)
+        self.wait_until_finished()
+        sample_data.check(self.cluster, "n2", "mixed")
+
+    def check_new_cluster_refuses_old_nodes(self) -> None:
+        self.wait_until_finished()
+        self.check_old_node_cannot_join()
+        self.cluster["n1"].kill()
+        self.cluster.terminate_all()
+        for name in self.cluster.nodes:
+            self.check_old_node_refuses_directory(name)
+
+    def test_a_new_cluster_refuses_old_nodes(self) -> None:
+        self.found(BIN, BIN, BIN)
+        sample_data.write(self.cluster, "n1", "new")
+        self.check_new_cluster_refuses_old_nodes()
+
+    def test_a_new_cluster_refuses_old_nodes_in_its_first_epoch(self) -> None:
+        self.found(BIN, BIN, BIN, keyspaces={"default": {"policy": "lww"}})
+        self.wait_until_finished()
+        epoch = json.loads(self.covey(BIN, "members", "--json"))["epoch"]
+        self.assertEqual(epoch, {"generation": 1, "number": 1})
+        self.check_new_cluster_refuses_old_nodes()
+
+
+if __name__ == "__main__":
+    skips.main(verbosity=2)
