@@ -14,8 +14,9 @@ from kubelet import Cluster
 from load import connect
 from manifests import ARCHIVER, Chart, render
 from network import isolate
-from runtime import Container, ContainerTest
+from runtime import Container, ContainerTest, runtime
 from support import WAIT_SECONDS, run, skips, wait_until
+from tests.harness import releases
 
 PASSWORD = "-p a\"s's $(id) `id` \\n é*"
 AWKWARD = 'a: "b" #c {{ .Release.Name }} $(POD_NAME) $$ <&>'
@@ -42,10 +43,20 @@ class NodesTest(ContainerTest):
     def covey(self, *arguments: str) -> str:
         return self.cluster.pods["covey-0"].container.execute("covey", *arguments)
 
-    def start_hook(self, **new_values: Any) -> Container:
+    def start_hook(self, name: str = "covey-apply", **new_values: Any) -> Container:
         self.chart.objects = render(self.values | new_values)
-        job = self.chart.specs("Job")["covey-apply"]["template"]
-        return self.start(self.cluster.settings("covey-apply", job))
+        job = self.chart.specs("Job")[name]["template"]
+        return self.start(self.cluster.settings(name, job))
+
+    def start_finish(self, version: str, seconds: int = WAIT_SECONDS) -> Container:
+        upgrade = {"finish": version, "waitSeconds": seconds}
+        return self.start_hook("covey-finish-upgrade", upgrade=upgrade)
+
+    def image_version(self) -> str:
+        return self.covey("--version").split()[1]
+
+    def cluster_version(self) -> str:
+        return str(json.loads(self.covey("status", "--json"))["cluster_version"])
 
     def check_pre_stop(self) -> None:
         pod = self.cluster.pods["covey-0"]
@@ -138,6 +149,37 @@ class NodesTest(ContainerTest):
         self.assertFalse(archiver.succeeds(*verify))
         archiver.stop()
 
+    def test_the_hook_finishes_an_upgrade_after_the_rollout_with_access_control(self) -> None:
+        old = runtime().directory() / "release"
+        try:
+            releases.install(releases.RELEASES[-1], old)
+        except releases.NotInHistory as missing:
+            self.skipTest(str(missing))
+        self.deploy({"access": {"users": [{"name": "ops", "certificate": True, "role": "admin"}]}})
+        self.cluster.volumes = {"/usr/bin/coveyd": old / "coveyd"}
+        self.cluster.scale(3)
+        self.start_hook().wait()
+        version = self.image_version()
+
+        self.cluster.volumes = {}
+        self.cluster.replace("covey-0")
+        too_early = self.start_finish(version, seconds=1)
+        self.assertRaises(AssertionError, too_early.wait)
+        self.assertRegex(too_early.log(), "covey-[12]")
+        self.assertEqual(self.cluster_version(), releases.LAST_VERSION)
+
+        # The job outlasts every pod that it has first connected to, and each gets a new address.
+        job = self.start_finish(version)
+        for name in sorted(self.cluster.pods):
+            self.assertFalse(job.exited())
+            self.cluster.replace(name)
+        job.wait()
+        wait_until(lambda: self.cluster_version() == version, "the upgrade is finished")
+
+        # A value that is left in place must not fail a later change that repairs a pod.
+        self.cluster.kill("covey-2")
+        self.start_finish(version).wait()
+
     def test_ports_keyspaces_and_retention_without_tls(self) -> None:
         self.deploy(
             {
@@ -165,6 +207,7 @@ class NodesTest(ContainerTest):
         target = "X-Amz-Target: DynamoDB_20120810.ListTables"
         request = "curl", "--header", target, "--data", "{}", f"http://{self.address}:8000"
         wait_until(lambda: "TableNames" in run(*request), "the DynamoDB port lists tables")
+        self.start_finish(self.image_version()).wait()
         self.check_description_repairs_a_port()
         self.check_retention()
         self.check_pre_stop()

@@ -29,6 +29,7 @@ EVERYTHING: dict[str, Any] = {
     "monitoring": {"enabled": True, "labels": {"release": "true"}},
     "archiver": ARCHIVER | {"caSecret": "1", "encryptionKeySecret": "no", "extraArgs": [AWKWARD]},
     "dashboard": {"enabled": True},
+    "upgrade": {"finish": "0.6.0"},
     "autoscaler": {"enabled": True},
     "placement": {
         "nodeSelector": {"disk": "1"},
@@ -72,6 +73,9 @@ class RenderTest(unittest.TestCase):
             ("replicas", {"replicas": 2}),
             ("tag", {"image": {"tag": 1.10}}),
             ("digest", {"image": {"digest": "latest"}}),
+            ("finish", {"upgrade": {"finish": True}}),
+            ("finish", {"upgrade": {"finish": "latest"}}),
+            ("waitSeconds", {"upgrade": {"waitSeconds": 0}}),
             ("podLabels", {"podLabels": {"app.kubernetes.io/name": "other"}}),
             ("keySecret", EVERYTHING | {"backup": {"keySecret": "key", "user": "null"}}),
             ("keepChain", {"backup": {"keepChain": 1}}),
@@ -121,10 +125,30 @@ class RenderTest(unittest.TestCase):
 
     def test_an_upgrade_with_reuse_values_can_omit_the_newer_values(self) -> None:
         values: dict[str, Any] = {"access": {"users": [ADMIN]}}
-        older = values | dict.fromkeys(["description", "service", "podLabels", "archiver"])
+        newer = "description", "service", "podLabels", "archiver", "upgrade"
+        older = values | dict.fromkeys(newer)
         for section, key in ("image", "digest"), ("backup", "keySecret"), ("placement", "affinity"):
             older[section] = {key: None}
         self.assertEqual(render(older), render(values))
+        finish = {"finish": "0.6.0"}
+        without_wait = {"upgrade": finish | {"waitSeconds": None}}
+        self.assertEqual(render(without_wait), render({"upgrade": finish}))
+
+    def test_finishing_an_upgrade_only_adds_a_hook_that_runs_before_the_description(self) -> None:
+        before = render(EVERYTHING | {"upgrade": {}})
+        after = render(EVERYTHING | {"upgrade": {"finish": "1.10.0", "waitSeconds": 900}})
+        [job] = [x for x in after if x not in before]
+        self.assertEqual(len(after), len(before) + 1)
+        [container] = job["spec"]["template"]["spec"]["containers"]
+        command = "covey upgrade finish --to=1.10.0 --wait-s=900"
+        self.assertEqual(container["command"], command.split())
+        self.assertGreater(job["spec"]["activeDeadlineSeconds"], 900)
+        self.assertEqual(job["metadata"]["annotations"]["helm.sh/hook"], "post-upgrade")
+        weights = {
+            x["name"]: int(x.get("annotations", {}).get("helm.sh/hook-weight", 0))
+            for x in (y["metadata"] for y in after if y["kind"] == "Job")
+        }
+        self.assertLess(weights["covey-finish-upgrade"], weights["covey-apply"])
 
     def test_the_memory_request_follows_the_limit_unless_it_is_set(self) -> None:
         def requests(resources: dict[str, Any]) -> Any:
@@ -265,7 +289,8 @@ class ControllerTest(ContainerTest):
         hook = self.api.helm("get", "hooks", "true")
         self.api.kubectl("create", "--dry-run=server", "--filename=-", input=hook)
         self.api.kubectl("scale", "statefulset/true", "--replicas=5")
-        self.install("true", EVERYTHING | {"image": {"tag": "2"}})
+        notes = self.install("true", EVERYTHING | {"image": {"tag": "2"}})
+        self.assertIn("cannot be rolled back to a version before 0.6.0", notes)
         spec = self.api.get("statefulset/true")["spec"]
         self.assertEqual(spec["replicas"], 5)
         self.assertEqual(spec["template"]["spec"]["containers"][0]["image"], "localhost/covey:2")

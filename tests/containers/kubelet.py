@@ -173,7 +173,7 @@ class Cluster:
             arguments=[expand(x, environment) for x in container.get("args", [])],
             volumes={
                 x["mountPath"]: self.volume(sources[x["name"]], security["fsGroup"])
-                for x in container["volumeMounts"]
+                for x in container.get("volumeMounts", [])
             },
             user=(security["runAsUser"], security["runAsGroup"]),
             resolver=f"search {self.domain} svc.cluster.local cluster.local\noptions ndots:5",
@@ -218,8 +218,11 @@ class Cluster:
         for pod in self.pods.values():
             pod.wait_for("readinessProbe")
 
+    def replace(self, name: str) -> None:
+        self.delete(name)
+        self.create(name).wait_for("readinessProbe")
+
     def rolling_restart(self) -> None:
         """Ignores minReadySeconds, so that only the preStop hook protects the cluster."""
         for name in sorted(self.pods, reverse=True):
-            self.delete(name)
-            self.create(name).wait_for("readinessProbe")
+            self.replace(name)

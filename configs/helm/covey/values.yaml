@@ -189,6 +189,15 @@ rollout:
   # How long a pod that is told to stop waits for the other members to catch up.
   stopWaitSeconds: 300
 
+upgrade:
+  # A version of covey, such as "0.6.0". `helm upgrade` then runs `covey upgrade finish --to VERSION`,
+  # after which the nodes cannot be rolled back to an earlier version. The value can stay in place,
+  # because it never finishes the upgrade to a later version. Empty finishes nothing.
+  finish: ""
+  # How long that job waits until all members are up and run the version. Keep Helm's --timeout,
+  # which is five minutes by default, at least a minute longer.
+  waitSeconds: 240
+
 autoscaler:
   # Lets the nodes resize the StatefulSet and delete the claims of retired pods.
   enabled: false
