@@ -231,6 +231,7 @@ test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.conversion_test
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.regions.region_upgrade_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.error_text_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_backup_test
 

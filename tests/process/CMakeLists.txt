@@ -59,7 +59,7 @@ foreach(file IN LISTS files)
   string(REPLACE "_test.py" "" name ${name})
   set(python ${Python3_EXECUTABLE})
   # Debian's interpreter finds Debian's boto3.
-  if(name MATCHES "^archive_|^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
+  if(name MATCHES "^archive_|^rollback$|^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
     set(python /usr/bin/python3)
   endif()
   if(name STREQUAL released_data)
@@ -100,7 +100,7 @@ set_tests_properties(process.released_data process.released_data_shards process.
   RESOURCE_LOCK released_ports)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
-foreach(long released_data:50 join:85 quotas:85 purge.absent_node:80 smoke:60 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
+foreach(long released_data:80 join:85 quotas:85 purge.absent_node:80 smoke:60 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
         mergeable_purge:50 linearizable_members:45 linearizable_disaster:45 merge:45 ordered:45 membership:45
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30

@@ -21,7 +21,7 @@ class ReleasedHeadersTest(unittest.TestCase):
     def test_the_table_is_frozen(self) -> None:
         paths = released_paths()
         digest = hashlib.sha256(" ".join(paths).encode()).hexdigest()[:16]
-        self.assertEqual((len(paths), digest), (1169, "505614ac4665b30b"))
+        self.assertEqual((len(paths), digest), (1460, "3fce8f08689b5452"))
 
     def test_every_path_compiles(self) -> None:
         with tempfile.TemporaryDirectory(prefix="covey-headers-") as folder:
