@@ -6,6 +6,14 @@
 
 namespace covey {
 
+namespace {
+
+std::string already_at_version(uint32_t version) {
+  return "the cluster version is already " + core::release_of(version);
+}
+
+} // namespace
+
 wire::UpgradeStatus upgrade_status(const cluster_snapshot& cluster) {
   wire::UpgradeStatus out;
   const auto& version = cluster.node.cluster.version;
@@ -52,8 +60,9 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
       || !core::needs_cluster_version(core::feature{*target})) {
     epoch_outcome unchanged;
     unchanged.id = epoch.id;
-    unchanged.plan
-      = "the cluster version is already " + core::release_of(current);
+    unchanged.plan = already_at_version(current);
+    if (*target < current)
+      unchanged.plan += ", and cannot be lowered";
     return unchanged;
   }
   if (auto obstacle = core::obstacle_to_version(*target, epoch, members);
@@ -78,6 +87,9 @@ wire::MemberReply describe_upgrade(const wire::MemberRequest& in,
   for (auto& line : core::irreversible_effects(outcome.before->version,
                                                outcome.made->version))
     out.add_warnings(std::move(line));
+  // A concurrent request has raised the version first.
+  if (out.warnings().empty())
+    out.set_plan(already_at_version(outcome.made->version));
   return out;
 }
 

@@ -1,6 +1,7 @@
 // covey upgrade: shows the cluster version, and raises it.
 
 #include "covey/client/command/commands.hpp"
+#include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
@@ -37,26 +38,60 @@ int show_upgrade(const options& opts, client& kv) {
   return exits::done;
 }
 
+wire::MemberReply failed_finish(errc code, const std::string& text) {
+  wire::MemberReply result;
+  result.set_code(static_cast<uint32_t>(code));
+  result.set_text(text);
+  return result;
+}
+
+/// Empty if every other member responds now. The node's own check accepts a
+/// member that hangs, until the link to that member times out.
+std::string find_silent_member(const options& opts,
+                               const wire::StatusReply& status) {
+  std::vector<node_address> addresses;
+  std::vector<const wire::MemberStatus*> members;
+  for (const auto& m : status.members())
+    if (auto address = parse_node_address(m.address());
+        address && m.name() != status.node()) {
+      addresses.push_back(*address);
+      members.push_back(&m);
+    }
+  auto replies = ask_members(addresses, opts, opts.request.timeout);
+  for (size_t i = 0; i < replies.size(); ++i)
+    if (replies[i].code() != 0)
+      return members[i]->name() + " cannot be reached at "
+             + members[i]->address() + ": " + replies[i].text()
+             + " (check that member, or run this command on a member's "
+               "machine)";
+  return {};
+}
+
 /// One attempt. Sets `may_be_applied` if its outcome is unknown.
 wire::MemberReply request_finish(const options& opts, client& kv,
                                  bool& may_be_applied) {
-  wire::MemberReply reply;
+  auto status = kv.describe(opts.request);
+  if (status.code() != 0)
+    return failed_finish(static_cast<errc>(status.code()), status.text());
   // An older node would take the request for a malformed change of the members.
-  if (auto status = kv.describe(opts.request); !status.has_upgrade()) {
-    auto is_older = status.code() == 0;
-    reply.set_code(is_older ? static_cast<uint32_t>(errc::change_refused)
-                            : status.code());
-    reply.set_text(is_older ? upgrade_of(status).obstacle() : status.text());
-    return reply;
-  }
+  if (!status.has_upgrade())
+    return failed_finish(errc::change_refused, upgrade_of(status).obstacle());
   wire::MemberRequest request;
   request.set_verb(wire::MemberRequest::FINISH_UPGRADE);
-  request.set_dry_run(opts.upgrade.is_dry_run);
+  request.set_dry_run(true);
   request.set_release(opts.upgrade.release);
+  auto reply = kv.change_members(request, opts.request);
+  // Without effects to warn of, the cluster has the version already.
+  if (reply.code() != 0 || reply.warnings().empty())
+    return reply;
+  if (auto silent = find_silent_member(opts, status); !silent.empty())
+    return failed_finish(errc::change_refused, silent);
+  if (opts.upgrade.is_dry_run)
+    return reply;
+  request.set_dry_run(false);
   reply = kv.change_members(request, opts.request);
   auto code = static_cast<errc>(reply.code());
-  if (!request.dry_run()
-      && (code == errc::timed_out || code == errc::connection_lost))
+  if (code == errc::timed_out || code == errc::connection_lost)
     may_be_applied = true;
   return reply;
 }

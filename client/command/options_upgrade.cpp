@@ -19,14 +19,13 @@ void add_upgrade(CLI::App& app, options& out) {
   cmd.require_subcommand(0, 1);
   add_command(cmd, "status", "Show the cluster version and what remains to do",
               "This is the default subcommand.");
-  auto& finish = add_command(cmd, "finish",
-                             "Raise the cluster version; this cannot be undone",
-                             "Every member must be up and run the new release. "
-                             "It is safe to repeat the\n"
-                             "command.\n"
-                             "Exit codes: 0 the cluster has the version, 3 no "
-                             "response or no majority, 5\n"
-                             "refused.");
+  auto& finish = add_command(
+    cmd, "finish", "Raise the cluster version; this cannot be undone",
+    "Every member must be up and run the new release. "
+    "It is safe to repeat the\n"
+    "command.\n"
+    "Exit codes: 0 the cluster has at least that version, 3 no response or no\n"
+    "majority, 5 refused.");
   finish.callback([&out] {
     out.upgrade.finishes = true;
   });

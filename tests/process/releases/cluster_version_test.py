@@ -105,6 +105,9 @@ class ClusterVersionTest(ProcessTest):
 
     def test_finish_needs_every_member_and_can_wait_for_one(self):
         cluster = self.upgraded_cluster()
+        cluster["n3"].freeze()
+        self.refused(cluster.covey("upgrade", "finish"), 5, "n3 cannot be reached")
+        cluster["n3"].thaw()
         cluster["n3"].terminate()
         wait_until(lambda: cluster.members_up("n1") == {"n1", "n2"}, 60, "n1 misses n3")
         refused = cluster.covey("upgrade", "finish")
