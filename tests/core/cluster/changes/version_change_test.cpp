@@ -102,7 +102,7 @@ CAF_TEST(only the cluster version allows a new feature) {
 CAF_TEST(the version is stored and hashed and an unknown one is rejected) {
   auto x = finished();
   x.pauses_balancing = x.holds_joins = true;
-  CAF_CHECK_EQUAL(decode_epoch(encode(x)).value().version, newest);
+  CAF_CHECK(decode_epoch(encode(x)).value().version == newest);
   CAF_CHECK(expand_delta(make_epoch(), encode_delta(make_epoch(), x))
             == encode(x));
   for (auto other : {0U, format_of(newest_reported_feature), newest + 1}) {
