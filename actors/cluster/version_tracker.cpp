@@ -7,8 +7,11 @@ namespace covey {
 
 void version_tracker::update(const core::epoch& newest) {
   auto& shared = cx_.node->cluster.version;
-  const uint32_t before = shared.current;
-  shared.current = std::max(before, newest.version);
+  if (newest.version > shared.current) {
+    shared.current = newest.version;
+    cx_.node->log->info("epoch-keeper: the cluster version is now {}",
+                        core::release_of(newest.version));
+  }
   if (shared.current != 0)
     shared.offer = 0;
   if (shared.offer != 0) {
@@ -21,9 +24,6 @@ void version_tracker::update(const core::epoch& newest) {
   } else if (stored_ < shared.current) {
     store(shared.current);
   }
-  if (shared.current != before)
-    cx_.node->log->info("epoch-keeper: the cluster version is {}",
-                        core::release_of(shared.current));
 }
 
 core::epoch version_tracker::with_version(core::epoch newest) const {
