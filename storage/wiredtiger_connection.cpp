@@ -258,6 +258,10 @@ void wiredtiger_connection::record_damage() const {
 }
 
 void wiredtiger_connection::die(const std::string& what) {
+  // Several threads may meet the same panic. The first one reports it and
+  // exits.
+  static std::mutex first;
+  std::lock_guard<std::mutex> lock{first};
   record_damage();
   log("the store in " + options_.directory + " " + what
         + "; exiting immediately so that no further writes are acknowledged",
