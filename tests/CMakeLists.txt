@@ -103,6 +103,11 @@ endfunction()
 
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 
+# Only tests of the tier `gate` use this copy of WiredTiger, which starts faster.
+set(gate_libraries ${CMAKE_CURRENT_BINARY_DIR}/libraries)
+execute_process(COMMAND_ERROR_IS_FATAL ANY
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shorten_calibration.py ${WIREDTIGER} ${gate_libraries})
+
 if(COVEY_FUZZ)
   file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)
   foreach(source IN LISTS fuzzers)
