@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Copies WiredTiger's library with a shorter clock calibration, for the tests of `make test-all`.
 
-WiredTiger 3.2.1 counts to 100 million three times in each process to calibrate its clock, and has no
-setting for that. On some processors, this is most of the CPU time of a test that starts nodes. The
-copy counts to one million and is otherwise identical. If the loop is not found exactly once, there
-is no copy, and the tests use the installed library.
+WiredTiger 3.2.1 counts to 100 million three times in each process to calibrate its clock, and has
+no setting for that. On some processors, this is most of the CPU time of a test that starts nodes.
+The copy counts to one million and is otherwise identical. If the loop is not found exactly once,
+there is no copy, and the tests use the installed library.
 
 usage: shorten_calibration.py LIBRARY FOLDER
 """
