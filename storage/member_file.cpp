@@ -87,7 +87,8 @@ std::optional<member_mark> read_member(const std::string& directory,
     error = {failure_kind::damage,
              path
                + " is damaged (the store may be intact: if cluster.members "
-                 "still lists the current members, move only this file away)"};
+                 "still lists the current members, move only this file away; "
+                 "then check 'covey upgrade status')"};
   return result;
 }
 

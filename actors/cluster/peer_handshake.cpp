@@ -45,6 +45,16 @@ Message handshake_message(const link_context& cx, uint64_t session) {
   return out;
 }
 
+/// A peer that remembers a lost disk of this node may run any release that the
+/// epoch allows, because this node has taken the cluster for a new one.
+template <class Message>
+uint32_t version_to_check(const link_context& cx, const Message& in) {
+  return in.newest_version() >= cx.view->epoch().version
+             && cx.node->has_forgotten(in.known_run())
+           ? core::newest_epoch_format
+           : in.newest_version();
+}
+
 } // namespace
 
 wire::PeerHello peer_handshake::hello(uint64_t session) const {
@@ -89,7 +99,7 @@ std::string peer_handshake::check(const wire::PeerHello& in) const {
     return "the connecting node was removed from the cluster";
   auto error = check_epoch(in);
   return error.empty()
-           ? check_process(in.protocol(), in.run(), in.newest_version())
+           ? check_process(in.protocol(), in.run(), version_to_check(cx_, in))
            : error;
 }
 
@@ -205,7 +215,8 @@ peer_handshake::check(const wire::PeerWelcome& in,
   } else if (in.node() != cx_.peer().name || !is_peer) {
     out.error = "a different member responded at that address";
   } else {
-    out.error = check_process(in.protocol(), in.run(), in.newest_version());
+    out.error
+      = check_process(in.protocol(), in.run(), version_to_check(cx_, in));
   }
   out.is_expected = is_peer_behind_ || out.has_epoch || other;
   return out;

@@ -5,6 +5,24 @@
 
 namespace covey {
 
+namespace {
+
+/// A founder that has lost its disk takes the cluster for a new one, until a
+/// member remembers the lost disk. Returns the lower version that the members
+/// have, unless an epoch has confirmed this node's.
+std::optional<uint32_t> corrected_version(const core::epoch& newest,
+                                          const node_context& node) {
+  const uint32_t own = node.cluster.version.current;
+  if (own <= newest.version || node.disk.doubt.times_raised() == 0)
+    return std::nullopt;
+  auto common
+    = std::max(newest.version,
+               core::lowest_offer(newest, member_versions_of(newest, node)));
+  return common < own ? std::optional{common} : std::nullopt;
+}
+
+} // namespace
+
 void version_tracker::update(const core::epoch& newest) {
   auto& shared = cx_.node->cluster.version;
   if (newest.version > shared.current) {
@@ -20,6 +38,13 @@ void version_tracker::update(const core::epoch& newest) {
     if (initial && store(*initial)) {
       shared.current = *initial;
       shared.offer = 0;
+    }
+  } else if (auto lower = corrected_version(newest, *cx_.node)) {
+    if (store(*lower)) {
+      shared.current = *lower;
+      cx_.node->log->warn("epoch-keeper: only this node's data directory is "
+                          "new, and the cluster version is {}",
+                          core::release_of(*lower));
     }
   } else if (stored_ < shared.current) {
     store(shared.current);

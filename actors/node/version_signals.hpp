@@ -15,10 +15,10 @@ struct alignas(8) handshake_versions {
 };
 
 struct version_signals {
-  /// The cluster version, or 0 if the cluster has none. It never falls.
-  /// Written by: the runtime before the actors start, and then the epoch
-  /// keeper, after the version is on disk and before it publishes an epoch that
-  /// has it.
+  /// The cluster version, or 0 if the cluster has none. It never falls below
+  /// that of an epoch.
+  /// Written by: the runtime at start-up, and then the epoch keeper, after the
+  /// version is on disk and before it publishes an epoch that has it.
   std::atomic<uint32_t> current{0};
   /// The version that a node on a new data directory offers until it knows
   /// whether the whole cluster is new. Otherwise 0.

@@ -24,10 +24,13 @@ storage::failure write_version(const node_config& config, uint64_t seed_hash,
   // The directories of the first release may have no member file.
   storage::member_mark initial{config.epoch.members[config.self].id, seed_hash,
                                config.epoch};
-  auto raise = [version](storage::member_mark& x) {
-    x.cluster_version = std::max(x.cluster_version, version);
+  auto set = [version](storage::member_mark& x) {
+    x.cluster_version = version;
   };
-  if (version != 0 && !storage::update_member(directory, initial, raise, error))
+  storage::failure unreadable;
+  auto mark = storage::read_member(directory, unreadable);
+  auto has_changed = version != (mark ? mark->cluster_version : 0);
+  if (has_changed && !storage::update_member(directory, initial, set, error))
     return error;
   auto marker = new_marker_in(directory);
   if (::unlink(marker.c_str()) == 0)
@@ -76,8 +79,7 @@ void attach_version(node_context& node, const node_config& config,
   node.hooks.store_version = [&config, seed_hash = node.seed_hash](uint32_t x) {
     auto error = write_version(config, seed_hash, x);
     if (!error.empty())
-      spdlog::warn("node: cannot record the cluster version, and will retry; "
-                   "check the disk: {}",
+      spdlog::warn("node: cannot record the cluster version yet: {}",
                    error.text);
     return error.empty();
   };

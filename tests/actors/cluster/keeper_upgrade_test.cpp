@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.keeper_upgrade
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/tests/actors/cluster/keeper_fixture.hpp"
 
 namespace keeper_upgrade_test {
@@ -82,6 +83,24 @@ CAF_TEST(a new cluster uses its version once that is on disk) {
   CAF_CHECK_EQUAL(node->cluster.version.current.load(), newest);
   decide(core::found_keyspace{});
   CAF_CHECK_EQUAL(outcomes.back().made->version, newest);
+}
+
+CAF_TEST(a founder that has lost its disk returns to the version of its peers) {
+  constexpr auto newest = core::newest_epoch_format;
+  auto stored = std::make_shared<uint32_t>(newest);
+  node->hooks.store_version = [stored](uint32_t version) {
+    *stored = version;
+    return true;
+  };
+  node->cluster.version.current = newest;
+  node->cluster.peers[2].versions = handshake_versions{newest, 0};
+  meet(2, newest);
+  // So far, it could be the peer that has lost its record of the version.
+  CAF_CHECK_EQUAL(node->cluster.version.current.load(), newest);
+  doubt_disk(*node, 2, "the peer has seen a later boot generation");
+  live_ms(100);
+  CAF_CHECK_EQUAL(node->cluster.version.current.load(), 0U);
+  CAF_CHECK_EQUAL(*stored, 0U);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
