@@ -49,7 +49,8 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
                                      : core::level_of_release(in.release());
   if (!target)
     return epoch_failure(errc::change_refused,
-                         me.name + " knows no such release; its newest is "
+                         me.name + " knows no such release as "
+                           + in.release().substr(0, 20) + "; its newest is "
                            + core::release_of(core::newest_epoch_format)
                            + " (check the version, or upgrade every member)");
   const uint32_t current = cluster.node.cluster.version.current;

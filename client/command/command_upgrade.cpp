@@ -19,7 +19,8 @@ std::string upgrade_text(const wire::StatusReply& status) {
   if (x.cluster_version().empty())
     return "the cluster version is not set until " + status.node()
            + " has connected to all members";
-  auto result = "the cluster version is " + x.cluster_version();
+  auto result = "the cluster version is " + x.cluster_version()
+                + (x.level() == 0 ? " or earlier" : "");
   return x.unfinished() ? result + "\nthe upgrade is not finished: "
                             + upgrade_advice(x, '\'')
                         : result + ", and no upgrade is in progress";
@@ -30,10 +31,11 @@ int show_upgrade(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report(opts.command, {code, status.text()});
   auto x = upgrade_of(status);
-  print((opts.json ? json_text({{"cluster_version", x.cluster_version()},
-                                {"upgrade_unfinished", x.unfinished()},
-                                {"obstacle", x.obstacle()}})
-                   : upgrade_text(status))
+  print((opts.json
+           ? json_text({{"cluster_version", x.cluster_version()},
+                        {"upgrade_unfinished", x.unfinished()},
+                        {"obstacle", x.unfinished() ? x.obstacle() : ""}})
+           : upgrade_text(status))
         + '\n');
   return exits::done;
 }
@@ -88,6 +90,12 @@ wire::MemberReply request_finish(const options& opts, client& kv,
     return failed_finish(errc::change_refused, silent);
   if (opts.upgrade.is_dry_run)
     return reply;
+  // No status shows a proposal that the members have accepted but not
+  // committed.
+  std::fputs(
+    "covey: upgrade: finishing. If this command is interrupted, do not "
+    "roll back, and repeat it until it succeeds.\n",
+    stderr);
   request.set_dry_run(false);
   reply = kv.change_members(request, opts.request);
   auto code = static_cast<errc>(reply.code());

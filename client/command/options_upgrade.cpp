@@ -17,15 +17,19 @@ void add_upgrade(CLI::App& app, options& out) {
     "  covey upgrade finish --dry-run\n"
     "  covey upgrade finish --wait-s 300");
   cmd.require_subcommand(0, 1);
-  add_command(cmd, "status", "Show the cluster version and what remains to do",
-              "This is the default subcommand.");
+  add_command(
+    cmd, "status", "Show the cluster version and what remains to do",
+    "This is the default subcommand. With --json, it prints the fields\n"
+    "cluster_version, upgrade_unfinished and obstacle.");
   auto& finish = add_command(
     cmd, "finish", "Raise the cluster version; this cannot be undone",
     "Every member must be up and run the new release. "
     "It is safe to repeat the\n"
     "command.\n"
-    "Exit codes: 0 the cluster has at least that version, 3 no response or no\n"
-    "majority, 5 refused.");
+    "Exit codes: 0 the cluster has at least that version; 3 the node did not\n"
+    "respond, or the outcome is unknown; 5 refused, for example because a "
+    "member\n"
+    "is down or not upgraded.");
   finish.callback([&out] {
     out.upgrade.finishes = true;
   });
@@ -37,7 +41,8 @@ void add_upgrade(CLI::App& app, options& out) {
     ->option_text("VERSION")
     ->check([](const std::string& x) -> std::string {
       auto is_version = x.find_first_not_of("0123456789.") == std::string::npos
-                        && std::count(x.begin(), x.end(), '.') == 2;
+                        && std::count(x.begin(), x.end(), '.') == 2
+                        && ('.' + x + '.').find("..") == std::string::npos;
       return is_version ? ""
                         : "expected a version such as " + std::string{version};
     });

@@ -9,13 +9,17 @@ wire::UpgradeStatus upgrade_of(const wire::StatusReply& status) {
     return status.upgrade();
   wire::UpgradeStatus result;
   result.set_cluster_version(core::release_of(0));
-  result.set_obstacle("an older release still runs on " + status.node()
-                      + " (upgrade every member)");
+  std::string older;
   for (const auto& m : status.members())
     if (auto level
         = core::level_of_release(m.build().substr(0, m.build().find('-')));
         level && core::is_cluster_version(*level))
       result.set_unfinished(true);
+    else
+      older += (older.empty() ? "" : ", ") + m.name();
+  result.set_obstacle("an older release still runs on "
+                      + (older.empty() ? status.node() : older)
+                      + " (upgrade every member)");
   return result;
 }
 
@@ -24,7 +28,7 @@ std::string upgrade_advice(const wire::UpgradeStatus& x, char quote) {
   if (x.obstacle().empty())
     return "all members are upgraded; run " + command
            + " once you no longer need to roll back";
-  return x.obstacle() + "; then run " + command;
+  return x.obstacle() + "; once that is fixed, run " + command;
 }
 
 } // namespace covey

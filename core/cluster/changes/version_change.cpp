@@ -76,7 +76,7 @@ upgrade_obstacle obstacle_to_version(uint32_t target, const epoch& x,
     result.text += (older.empty() ? "" : ", and ")
                    + first_member_names(unreachable)
                    + " cannot be reached (start or reconnect every member, or "
-                     "use 'covey remove' for a lost one)";
+                     "remove one that is permanently lost)";
   return result;
 }
 

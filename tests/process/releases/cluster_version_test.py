@@ -79,6 +79,7 @@ class ClusterVersionTest(ProcessTest):
         self.assertIn(f"before {NEW}", planned[0])
         self.assertEqual(self.finish(cluster, "--to", OLD)["irreversible"], [])
         self.assertIn("no such release", cluster.covey("upgrade", "finish", "--to", "9.9.0").err)
+        self.assertEqual(cluster.covey("upgrade", "finish", "--to", "0.6.").code, 2)
         self.await_version(cluster, OLD)
         self.assertEqual(member_formats(cluster), {b"coveymb1"})
 
@@ -119,6 +120,7 @@ class ClusterVersionTest(ProcessTest):
             cluster["n3"].start()
             _, errors = waiting.communicate()
         self.assertEqual(waiting.returncode, 0, errors)
+        self.assertIn(b"do not roll back", errors)
         cluster.wait_until_whole()
         self.await_version(cluster, NEW)
 
