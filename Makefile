@@ -168,8 +168,8 @@ update-seeds: setup-all configure ## Record a seed that finds each planted bug, 
 ### Longer tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-guarantees test-soak test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-guarantees test-rollback test-soak test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-guarantees
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
@@ -177,7 +177,7 @@ test-guarantees: setup-all configure ## Test the documented guarantees that test
 	@$(call run_tests,release,guarantees,4)
 
 .PHONY: test-rollback
-test-rollback: setup-all build ## Upgrade from the last release, roll back, and finish the upgrade (a part of test-slow)
+test-rollback: setup-all build ## Upgrade from the last release, roll back, and finish the upgrade
 	@ctest --test-dir build/release --tests-regex '^process[.](release_from_git_history|rollback)$$' \
 	  --output-on-failure --no-tests=error
 
@@ -224,7 +224,7 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
-	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-slow JOBS=$(JOBS)'
+	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-slow JOBS=$(JOBS)'
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release

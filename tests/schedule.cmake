@@ -18,7 +18,7 @@
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tiers.txt)
 file(STRINGS tiers.txt tier_rows REGEX "^[^#]")
 foreach(row IN LISTS tier_rows)
-  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|slow) ([^ ]+)( test_[^ ]+)?$")
+  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|rollback|slow) ([^ ]+)( test_[^ ]+)?$")
     message(FATAL_ERROR "tests/tiers.txt has a row that is not TIER TEST [METHOD]: ${row}")
   endif()
   list(APPEND tiers ${CMAKE_MATCH_1})

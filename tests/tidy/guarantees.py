@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 # CI runs these tiers even with an empty compiler cache.
-ALWAYS_RUN_TIERS = "quick", "gate", "sampled", "guarantees"
+ALWAYS_RUN_TIERS = "quick", "gate", "sampled", "guarantees", "rollback"
 CODE = re.compile(r"`([^`]+)`")
 
 NumberedLines = Iterable[tuple[int, str]]
