@@ -334,6 +334,8 @@ private:
   witness& guard_;
   std::vector<sim_node> nodes_;
   uint32_t restarts_ = 0;
+  /// 0 in a quarter of the seeds, which run an unfinished upgrade.
+  uint32_t cluster_version_ = 0;
   /// Views take milliseconds, and all nodes come by the same: by the number of
   /// the epoch before, or zero, and their own.
   std::map<std::pair<uint64_t, uint64_t>, view_ptr> views_;
