@@ -87,8 +87,11 @@ public:
   /// Both outlive the planner.
   placement_planner(const cluster_view& view, const balance_input& in)
     : view_(view), in_(in), placement_(view), nodes_(view.members()) {
-    for (member_index m = 0; m < view.members(); ++m)
+    for (member_index m = 0; m < view.members(); ++m) {
       nodes_[m].workers.resize(std::max(in.members.at(m).workers, 1U));
+      if (!absent_ && holds_slots(view.at(m)) && !is_present(m))
+        absent_ = m;
+    }
     // The first proposal turns places on, so plan as if they were.
     for (const auto& ks : view.keyspaces())
       if (ks.instance != 0)
@@ -113,12 +116,18 @@ public:
       result.waiting = why_leaders_stay();
       auto moves_leaders = result.waiting.empty();
       auto unchanged = outlook();
-      if (moves_leaders) {
+      if (moves_leaders)
         spread_load();
+      // The numbers of leaders are uneven only until an absent member returns.
+      if (moves_leaders && !absent_) {
         spread_leaders();
         result.outlook = is_paused ? unchanged : outlook();
       }
       spread_data();
+      if (moves_leaders && absent_ && begun_ == 0)
+        result.waiting = view_.at(*absent_).name
+                         + " is not up or not fit to lead, so partitions move "
+                           "only to relieve other members; see 'covey status'";
       proposes = !is_paused && (begun_ > 0 || lacks_ranks());
     }
     if (proposes)
@@ -205,6 +214,11 @@ private:
     uint16_t slot = 0;
   };
 
+  /// Whether the member may get leaders and replicas.
+  bool is_present(member_index m) const {
+    return in_.members[m].is_up && in_.members[m].is_fit;
+  }
+
   /// As `core::worker_of`, which is in a higher layer.
   worker& worker_for(const row& x, member_index m) {
     auto& workers = nodes_[m].workers;
@@ -236,8 +250,14 @@ private:
       x.cost_us = x.report->cost_us;
       x.bytes = x.report->bytes;
       worker_for(x, x.report->leader).reported_us += x.cost_us;
+      // The load is on the member that leads instead of an absent one.
+      if (!is_present(x.leader()))
+        x.members.prefer(x.report->leader);
+      if (!is_present(x.leader()))
+        worker_for(x, x.report->leader).is_measured = false;
       // A new leader would restart the copy of a split.
-      x.may_move = !x.report->is_resting && !ks.is_closing() && !is_target
+      x.may_move = is_present(x.leader()) && !x.report->is_resting
+                   && !ks.is_closing() && !is_target
                    && !(split && split->source == id)
                    && !(merge && (merge->source == id || merge->target == id));
     }
@@ -332,9 +352,6 @@ private:
     if (std::any_of(now.keyspaces.begin(), now.keyspaces.end(),
                     awaits_founding))
       return "a keyspace is being created";
-    for (member_index m = 0; m < view_.members(); ++m)
-      if (holds_slots(view_.at(m)) && !in_.members[m].is_up)
-        return view_.at(m).name + " is not up; start it, or remove it";
     return is_recovering() ? "a forced recovery is in progress" : "";
   }
 
@@ -360,6 +377,13 @@ private:
                                           member_index dropped) {
     const auto& voters = x.members.voters;
     const auto& capacity = in_.members[added];
+    // A partition that already lacks a voter must not give up another one.
+    auto is_absent = [this](member_index m) {
+      return !is_present(m);
+    };
+    if (is_absent(added)
+        || std::any_of(voters.begin(), voters.end(), is_absent))
+      return std::nullopt;
     if (nodes_[added].is_copying || nodes_[x.leader()].is_copying
         || capacity.is_full || capacity.disk_room / 2 < x.bytes
         || !holds_slots(view_.at(added)) || has_member(voters, added)
@@ -390,7 +414,7 @@ private:
   template <class Test, class F>
   void for_each_place(const row& x, bool copies, Test is_wanted, F f) {
     for (size_t i = 1; !copies && i < x.members.count_preferred(); ++i)
-      if (is_wanted(x.members.voters[i]))
+      if (is_present(x.members.voters[i]) && is_wanted(x.members.voters[i]))
         f(place{x.members.voters[i], x.slot});
     for (member_index m = 0; copies && m < view_.members(); ++m)
       if (auto slot = is_wanted(m) ? slot_for_leader(x, m) : std::nullopt)
@@ -562,6 +586,8 @@ private:
   std::vector<node> nodes_;
   slot_finder slots_;
   std::vector<planned_move> moves_;
+  /// The first member with slots that is not present.
+  std::optional<member_index> absent_;
   /// The moves that are not running yet.
   size_t begun_ = 0;
   bool has_unsettled_voters_ = false;

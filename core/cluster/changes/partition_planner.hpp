@@ -46,6 +46,8 @@ struct member_capacity {
   uint64_t disk_used = 0;
   uint64_t disk_free = 0;
   uint64_t disk_room = UINT64_MAX;
+  /// False while the member is sick or on probation.
+  bool is_fit = true;
 };
 
 struct balance_input {
@@ -103,8 +105,9 @@ struct balance_plan {
 
 /// Pure. In this order, it cancels moves that cannot end, relieves busy
 /// workers, evens out the numbers of leaders, and relieves full disks. A leader
-/// moves to another voter if that helps, and else with one replica. Every
-/// member must run release 0.5 or later.
+/// moves to another voter if that helps, and else with one replica.
+/// Members that are not up or not fit get nothing. Every member must run
+/// release 0.5 or later.
 balance_plan plan_balance(const cluster_view& view, const balance_input& in);
 
 /// The moves that even out the leaders of the cluster with the partitions of a

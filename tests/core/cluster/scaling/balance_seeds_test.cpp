@@ -39,8 +39,11 @@ struct balanced_cluster : placed_cluster {
     for (const auto& x : partition_ranges(ks())) {
       auto& load = in.partitions[{ks().instance, x.id}];
       auto voters = members(x.id).voters;
-      load.term += load.term == 0 || load.leader != voters.front() ? 1 : 0;
-      load.leader = voters.front();
+      auto successor = successors.find(voters.front());
+      auto leader
+        = successor != successors.end() ? successor->second : voters.front();
+      load.term += load.term == 0 || load.leader != leader ? 1 : 0;
+      load.leader = leader;
       load.voters = voters;
     }
   }
@@ -132,6 +135,8 @@ struct balanced_cluster : placed_cluster {
 
   /// By partition, in workers.
   std::map<uint32_t, double> costs;
+  /// By absent member: the member that leads its partitions instead.
+  std::map<member_index, member_index> successors;
   uint32_t workers = 1;
   double noise = 0.1;
   bool is_stalled = false;
@@ -287,14 +292,28 @@ CAF_TEST(a node is added only if moves or splits can use it) {
   CAF_CHECK(mentions(x.advice(0.1).why, "are being moved"));
 }
 
-CAF_TEST(nothing moves while members change or are away or when paused) {
+CAF_TEST(an absent member gets no leader and the others share its load) {
+  for (auto is_dead : {true, false}) {
+    auto x = three_nodes(8);
+    x.load_leader(1, 0.2);
+    x.in.members.resize(3);
+    x.in.members[1].is_up = !is_dead;
+    x.in.members[1].is_fit = is_dead;
+    // Member 0 wins all elections for the partitions of member 1.
+    x.successors[1] = 0;
+    CAF_CHECK_EQUAL(x.run(6), 1U);
+    std::map<member_index, int> busy;
+    for (const auto& [ref, load] : x.seen.partitions)
+      busy[load.leader] += load.cost_us != 0 ? 1 : 0;
+    CAF_CHECK((busy == std::map<member_index, int>{{0, 1}, {2, 1}}));
+    CAF_CHECK(mentions(x.plan.waiting, "n101 is not up"));
+    CAF_CHECK(x.plan.outlook.empty());
+  }
+}
+
+CAF_TEST(nothing moves while members change or when paused) {
   auto x = three_nodes(8);
   x.load_leader(0, 0.3);
-  x.in.members.resize(3);
-  x.in.members[1].is_up = false;
-  CAF_CHECK_EQUAL(x.run(3), 0U);
-  CAF_CHECK(mentions(x.plan.waiting, "n101 is not up"));
-  x.in.members[1] = {};
   x.decide(set_balancing{set_balancing::mode::pause});
   CAF_CHECK_EQUAL(x.run(3), 0U);
   CAF_CHECK(!x.plan.moves.empty());
