@@ -80,6 +80,7 @@ void partition_node::stop_replicas() {
   jobs_.forget_all();
   replicas_.reset();
   life_ = 0;
+  majority_ms_ = UINT64_MAX;
   router_.peer_lost(self_, {}, now_ms());
   // Tells the peers at once, so that they need not wait for a timeout.
   heartbeats_ = std::exchange(peers_, {});
@@ -205,7 +206,7 @@ bool partition_node::receive(core::member_index from,
   if (replicas_)
     for (auto& message : x->messages) {
       outbox_.note_received(from, message);
-      replicas_->receive(from, std::move(message));
+      replicas_->receive(from, std::move(message), monitor_);
     }
   for (auto& batch : x->batches)
     take_batch(from, std::move(batch));
@@ -233,7 +234,7 @@ void partition_node::tick(const node_conditions& now) {
   for (core::member_index m = 0; m < links.size(); ++m)
     if (m != self_)
       links[m] = now.link_to(m);
-  auto silent = monitor_.tick(links);
+  auto silent = monitor_.tick(links, now_ms());
   outbox_.tick(monitor_.is_heartbeat_due());
   router_.tick(now_ms(), monitor_.round_trip_ms(), [this](auto m) {
     return monitor_.is_transferring(m);
@@ -249,7 +250,7 @@ void partition_node::tick(const node_conditions& now) {
       in_transit_.push_back(x);
   if (!replicas_)
     return;
-  replicas_->tick(now, monitor_, in_transit_);
+  majority_ms_ = replicas_->tick(now, monitor_, in_transit_);
   if (!monitor_.is_heartbeat_due())
     return;
   if (std::exchange(peers_are_stale_, false))
@@ -318,6 +319,10 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   out.completions = router_.take_completions();
   out.feed_notices.swap(feed_notices_);
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
+  if (majority_ms_ != UINT64_MAX
+      && now.features.has(core::feature::majority_age))
+    header.majority_age_ms = static_cast<uint32_t>(
+      std::min<uint64_t>(now_ms() - majority_ms_, UINT32_MAX));
   for (auto to : heartbeats_)
     add_to_batch(out.frames,
                  {to, core::encode(core::host_frame{header, {}, {}, {}})});

@@ -114,6 +114,8 @@ private:
   /// When the leaders must send what they have deferred.
   std::optional<uint64_t> hurry_ms_;
   uint64_t life_ = 0;
+  /// The result of the last `replica_set::tick`.
+  uint64_t majority_ms_ = UINT64_MAX;
   uint64_t requested_flush_ = 0;
   /// Who gets heartbeats, and whether that may be out of date.
   std::set<core::member_index> peers_;

@@ -192,7 +192,8 @@ void replica_set::adopt(view_handle view) {
         create({instance, index}, *ks);
 }
 
-void replica_set::receive(core::member_index from, core::group_message x) {
+void replica_set::receive(core::member_index from, core::group_message x,
+                          const core::host_monitor& hosts) {
   const auto* ks = keyspace_of(x.partition);
   // A replaced voter id belongs to a disk that may have forgotten its votes.
   if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from
@@ -209,8 +210,8 @@ void replica_set::receive(core::member_index from, core::group_message x) {
   if (const auto* append
       = std::get_if<core::raft::append_request>(&x.body.body);
       append != nullptr && x.body.term >= to.replica->raft().group().term)
-    if (auto now_ms = contacts_.now_ms())
-      to.replica->freshness().note_commit(x.body.term, append->commit, *now_ms);
+    if (auto at_ms = hosts.majority_ms(from, x.partition); at_ms != 0)
+      to.replica->freshness().note_commit(x.body.term, append->commit, at_ms);
   to.replica->raft().receive(std::move(x.body));
   dirty_.insert(x.partition);
   if (exhausted) {
@@ -289,38 +290,32 @@ void replica_set::share_retained_bytes() {
       x.replica->raft().set_retained_bytes(retention_.per_replica());
 }
 
-void replica_set::tick_replica(const core::partition_id& id, hosted& x,
-                               const node_conditions& now,
-                               const core::host_monitor& hosts) {
+uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
+                                   const node_conditions& now,
+                                   const core::host_monitor& hosts) {
   auto& raft = x.replica->raft();
   const auto& group = raft.group();
   auto& freshness = x.replica->freshness();
-  auto contact_ms = contacts_.now_ms();
-  auto silence_ms = [&](core::raft::voter_id voter) -> uint64_t {
-    if (voter == voter_)
-      return 0;
+  auto is_alive = [&](core::raft::voter_id voter) {
     auto member = member_of(voter);
-    return member ? hosts.silence_ms(*member, id) : UINT64_MAX;
+    return voter == voter_ || (member && hosts.is_alive(*member, id));
   };
-  auto heard_ms = [&](core::raft::voter_id voter) {
-    auto now_ms = contact_ms.value_or(0);
-    return now_ms - std::min(now_ms, silence_ms(voter));
+  auto heard_ms = [&](core::raft::voter_id voter) -> uint64_t {
+    if (voter == voter_)
+      return hosts.own_ms();
+    auto member = member_of(voter);
+    return member ? hosts.heard_ms(*member, id) : 0;
   };
   if (!raft.is_asleep()) {
     auto excuses = [&](core::raft::voter_id voter) {
       auto member = member_of(voter);
-      auto result = member && hosts.excuses_silence(*member, id);
-      // An excused leader does not know that it still leads.
-      contact_ms = result ? std::nullopt : contact_ms;
-      return result;
+      return member && hosts.excuses_silence(*member, id);
     };
     raft.tick(round_trip_ms_, std::ref(excuses));
     dirty_.insert(id);
   } else if (raft.as_leader() != nullptr) {
     // Only a leader that is awake can resign.
-    if (!group.entries.config().has_quorum([&](core::raft::voter_id voter) {
-          return silence_ms(voter) != UINT64_MAX;
-        }))
+    if (!group.entries.config().has_quorum(is_alive))
       raft.wake();
     if (x.replica->has_batches()
         || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
@@ -331,38 +326,40 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
     if (!leader || !hosts.is_alive(*leader, id))
       raft.peer_lost(raft.leader_id());
     // A full disk may drop the message that would wake this replica.
-    else if (contact_ms && !now.disk_full
-             && !hosts.excuses_silence(*leader, id))
-      freshness.renew(heard_ms(raft.leader_id()));
+    else if (!now.disk_full)
+      freshness.renew(hosts.majority_ms(*leader, id));
   }
-  if (contact_ms && raft.as_leader() != nullptr)
-    freshness.note_commit(group.term, group.commit,
-                          group.entries.config().agreed(heard_ms));
+  auto majority_ms = UINT64_MAX;
+  if (raft.as_leader() != nullptr) {
+    majority_ms = group.entries.config().agreed(heard_ms);
+    freshness.note_commit(group.term, group.commit, majority_ms);
+  }
   // A turn does this for the others, once their rows are written.
   if (raft.is_asleep() && group.applied == group.commit)
     freshness.note_applied(group);
+  return group.wanted.announces_commits ? majority_ms : UINT64_MAX;
 }
 
-void replica_set::tick(
-  const node_conditions& now, const core::host_monitor& hosts,
-  const std::vector<core::frame_outbox::transit>& in_transit) {
+uint64_t
+replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
+                  const std::vector<core::frame_outbox::transit>& in_transit) {
   for (const auto& x : in_transit)
     if (auto i = replicas_.find(x.partition); i != replicas_.end())
       if (auto* leader = i->second.replica->raft().as_leader())
         leader->note_transit(x.replica);
   auto now_us = options_.execution.now_us();
   round_trip_ms_ = hosts.round_trip_ms();
-  contacts_.tick(now_us / 1000, hosts.timeout_ms());
   budget_.chores = chores_per_tick;
   share_retained_bytes();
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
+  auto majority_ms = UINT64_MAX;
   for (auto& [id, x] : replicas_) {
     if (disk_has_changed)
       report_disk(id);
     auto& lag_ms = budget_.activity.expiry_lag_ms;
     lag_ms = std::max(lag_ms, x.replica->expiry_lag_ms(now.date_ms));
-    tick_replica(id, x, now, hosts);
+    majority_ms = std::min(majority_ms, tick_replica(id, x, now, hosts));
     auto& load = x.replica->stale_load();
     changed_ = changed_ || load.affects_report();
     if (load.tick())
@@ -377,6 +374,7 @@ void replica_set::tick(
     }));
   resume();
   budget_.activity.slowed_ticks += budget_.may_write ? 0 : 1;
+  return majority_ms;
 }
 
 void replica_set::flushed(uint64_t sequence) {

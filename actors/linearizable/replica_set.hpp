@@ -105,14 +105,17 @@ public:
 
   void adopt(view_handle view);
   // The partition must be in the share.
-  void receive(core::member_index from, core::group_message x);
+  void receive(core::member_index from, core::group_message x,
+               const core::host_monitor& hosts);
   void submit(core::member_index from, core::batch x);
   /// Null if the partition has no replica here.
   partition_replica* find(const core::partition_id& id);
   void peer_changed(const core::peer_host& peer, core::host_monitor::news what);
   /// `in_transit`: the large messages that their links are still delivering.
-  void tick(const node_conditions& now, const core::host_monitor& hosts,
-            const std::vector<core::frame_outbox::transit>& in_transit);
+  /// Returns a time at which each group with stale reads that this host leads
+  /// had a majority, or UINT64_MAX if there is no such group.
+  uint64_t tick(const node_conditions& now, const core::host_monitor& hosts,
+                const std::vector<core::frame_outbox::transit>& in_transit);
   /// Gives a turn to the replicas that may have waited for a job.
   void resume();
   /// The store is durable up to this sequence.
@@ -170,9 +173,10 @@ private:
   void finish(const core::partition_id& id, hosted& x, turn_output& out);
   /// Reads the page of a snapshot step, and then sends it.
   void send_page(uint32_t space, core::member_index to, core::group_message x);
-  void tick_replica(const core::partition_id& id, hosted& x,
-                    const node_conditions& now,
-                    const core::host_monitor& hosts);
+  /// Returns the time for `tick`, of this replica alone.
+  uint64_t tick_replica(const core::partition_id& id, hosted& x,
+                        const node_conditions& now,
+                        const core::host_monitor& hosts);
   void describe_leader(core::batch_response& x) const;
   void share_retained_bytes();
   void report_disk(const core::partition_id& id);
@@ -204,7 +208,6 @@ private:
   bool changed_ = true;
   bool log_has_grown_ = false;
   uint32_t round_trip_ms_ = 0;
-  core::contact_clock contacts_;
 };
 
 } // namespace covey

@@ -14,6 +14,9 @@ constexpr unsigned batch_flag_slots = 2;
 constexpr unsigned batch_flag_stale = 4;
 constexpr unsigned batch_flag_bulk = 8;
 constexpr unsigned batch_flag_witness = 16;
+/// Added to the number of workers in a header that ends with a majority age.
+constexpr uint64_t header_flag_age = 128;
+static_assert(max_partition_hosts < header_flag_age);
 
 void write_partition(byte_writer& out, const partition_id& x) {
   out.varint(x.instance);
@@ -114,12 +117,15 @@ std::optional<frame_header> read_frame_header(byte_reader& in) {
   auto epoch = in.varint();
   auto worker = in.varint();
   auto workers = in.varint();
+  auto age_ms = (workers & header_flag_age) != 0 ? in.varint() : 0;
+  workers &= ~header_flag_age;
   if (!in.ok() || worker >= workers || workers > max_partition_hosts)
     return std::nullopt;
   return frame_header{
     life,
     epoch,
-    {static_cast<uint32_t>(worker), static_cast<uint32_t>(workers)}};
+    {static_cast<uint32_t>(worker), static_cast<uint32_t>(workers)},
+    static_cast<uint32_t>(std::min<uint64_t>(age_ms, UINT32_MAX))};
 }
 
 /// Nearly always enough for the encoding, so that its buffer need not grow.
@@ -166,7 +172,10 @@ void append_encoded(const host_frame& x, std::string& result) {
   out.u64(x.header.life);
   out.varint(x.header.epoch);
   out.varint(x.header.sender.worker);
-  out.varint(x.header.sender.workers);
+  auto has_age = x.header.majority_age_ms != 0;
+  out.varint(x.header.sender.workers | (has_age ? header_flag_age : 0));
+  if (has_age)
+    out.varint(x.header.majority_age_ms);
   out.varint(x.messages.size());
   for (const auto& item : x.messages) {
     write_partition(out, item.partition);

@@ -122,6 +122,10 @@ struct frame_header {
   uint64_t epoch = 0;
   /// The frame concerns no other partitions.
   host_share sender;
+  /// Each group with stale reads that the sender leads had a majority this long
+  /// before the frame was sent. 0 if the sender leads no such group, and
+  /// without `feature::majority_age`.
+  uint32_t majority_age_ms = 0;
 };
 
 /// Without any items, it is a heartbeat.

@@ -18,7 +18,7 @@ host_monitor::news host_monitor::heard(member_index peer,
     return heard_.erase(host) != 0 ? news::lost : news::none;
   auto [i, is_new] = heard_.try_emplace(host);
   auto before = i->second.header;
-  i->second = {header, ticks_};
+  i->second = {header, ticks_, own_ms()};
   if (!is_new && before.life != header.life)
     return news::lost;
   if (is_new)
@@ -46,10 +46,20 @@ bool host_monitor::is_alive(member_index peer,
   return find(peer, partition) != nullptr;
 }
 
-uint64_t host_monitor::silence_ms(member_index peer,
-                                  const partition_id& partition) const {
+uint64_t host_monitor::heard_ms(member_index peer,
+                                const partition_id& partition) const {
   const auto* last = find(peer, partition);
-  return last != nullptr ? (ticks_ - last->tick) * raft::tick_ms : UINT64_MAX;
+  return last != nullptr ? last->heard_ms : 0;
+}
+
+uint64_t host_monitor::majority_ms(member_index peer,
+                                   const partition_id& partition) const {
+  const auto* last = find(peer, partition);
+  if (last == nullptr || last->heard_ms < last->header.majority_age_ms)
+    return 0;
+  return is_planted(settings_.planted, raft::planted_bug::ignore_majority_age)
+           ? last->heard_ms
+           : last->heard_ms - last->header.majority_age_ms;
 }
 
 void host_monitor::expect_stall(uint64_t ms) {
@@ -74,8 +84,8 @@ bool host_monitor::excuses_silence(member_index peer,
   return last != nullptr && excuses(peer, *last);
 }
 
-std::vector<peer_host>
-host_monitor::tick(const std::vector<link_state>& links) {
+std::vector<peer_host> host_monitor::tick(const std::vector<link_state>& links,
+                                          uint64_t now_ms) {
   ++ticks_;
   links_.resize(links.size());
   uint32_t longest_ms = 0;
@@ -89,6 +99,7 @@ host_monitor::tick(const std::vector<link_state>& links) {
       longest_ms = std::max(longest_ms, links[m].round_trip_ms);
   }
   settings_.round_trip_ms = std::min(longest_ms, max_round_trip_ms);
+  clock_.tick(now_ms, timeout_ms());
   std::vector<peer_host> silent;
   for (auto& [host, last] : heard_)
     if (!excuses(host.member, last)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/batch.hpp"
+#include "covey/core/linearizable/contact_clock.hpp"
 #include "covey/core/raft/group_state.hpp"
 
 #include <map>
@@ -50,13 +51,21 @@ public:
   void disconnected(member_index peer);
   /// Whether the host that drives `partition` at `peer` is sending frames.
   bool is_alive(member_index peer, const partition_id& partition) const;
-  /// How long ago that host was last heard. UINT64_MAX unless it is alive.
-  uint64_t silence_ms(member_index peer, const partition_id& partition) const;
+  /// When that host was last heard. 0 unless it is alive, and if the frame
+  /// arrived just after a pause of this host.
+  uint64_t heard_ms(member_index peer, const partition_id& partition) const;
+  /// When the leaders on that host last had their majorities, or 0 likewise.
+  uint64_t majority_ms(member_index peer, const partition_id& partition) const;
+  /// As `heard_ms`, for this host itself.
+  uint64_t own_ms() const {
+    return clock_.now_ms().value_or(0);
+  }
   /// A large entry may stall this host and its peers for this long.
   void expect_stall(uint64_t ms);
   /// `links` has the state of each member's link. Returns the hosts that have
-  /// just fallen silent.
-  std::vector<peer_host> tick(const std::vector<link_state>& links);
+  /// just fallen silent. `now_ms` is monotonic.
+  std::vector<peer_host> tick(const std::vector<link_state>& links,
+                              uint64_t now_ms);
   /// Whether this tick sends heartbeats.
   bool is_heartbeat_due() const {
     return ticks_ % settings_.heartbeat_ticks == 0;
@@ -82,6 +91,7 @@ private:
   struct contact {
     frame_header header;
     uint64_t tick = 0;
+    uint64_t heard_ms = 0;
     /// The ticks since then that were not excused.
     uint32_t silent_ticks = 0;
   };
@@ -94,6 +104,7 @@ private:
   bool excuses(member_index peer, const contact& last) const;
 
   raft::options settings_;
+  contact_clock clock_;
   uint64_t ticks_ = 0;
   uint64_t stalls_until_ = 0;
   std::map<peer_host, contact> heard_;

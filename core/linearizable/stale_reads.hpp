@@ -5,6 +5,7 @@
 
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/linearizable/batch.hpp"
+#include "covey/core/linearizable/contact_clock.hpp"
 #include "covey/core/linearizable/operation_runner.hpp"
 #include "covey/core/linearizable/splits/load_sampler.hpp"
 
@@ -23,9 +24,11 @@ nearby_replica(const cluster_view& view, const keyspace& ks,
 /// Times are monotonic, and no clocks of different nodes are compared.
 class replica_freshness {
 public:
-  /// The leader of `term` had committed up to `index` at about this time.
+  /// At this time, the leader of `term` still had a majority, and nothing after
+  /// `index` was committed.
   void note_commit(uint64_t term, uint64_t index, uint64_t now_ms);
-  /// The leader is asleep and alive, so it has committed nothing since.
+  /// The leader is asleep, so it has committed nothing since its last message,
+  /// and it still had a majority at this time.
   void renew(uint64_t now_ms) {
     note_commit(term_, newest_.index, now_ms);
   }
@@ -48,27 +51,6 @@ private:
   commit awaited_;
   commit newest_;
   std::optional<uint64_t> current_ms_;
-};
-
-/// Dates a host's contacts with leaders by its last tick, so that a message
-/// costs no clock read.
-class contact_clock {
-public:
-  /// `timeout_ms` is the election timeout.
-  void tick(uint64_t now_ms, uint64_t timeout_ms) {
-    if (ticked_ms_ && now_ms > *ticked_ms_ + timeout_ms)
-      resumes_ms_ = now_ms + 2 * timeout_ms;
-    ticked_ms_ = now_ms;
-  }
-  /// Nothing for a while after the host was paused: old messages are still
-  /// arriving then, and a deposed leader has not timed out yet.
-  std::optional<uint64_t> now_ms() const {
-    return ticked_ms_ >= resumes_ms_ ? ticked_ms_ : std::nullopt;
-  }
-
-private:
-  std::optional<uint64_t> ticked_ms_;
-  uint64_t resumes_ms_ = 0;
 };
 
 /// Of one run of stale reads, on the replica's monotonic clock.

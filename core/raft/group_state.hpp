@@ -52,6 +52,7 @@ enum class planted_bug : uint8_t {
   overtake_refused_command,
   ignore_staleness,
   stale_read_ignores_range,
+  ignore_majority_age,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
   // The test's follower reads a new partition before it has finished the old

@@ -6,10 +6,6 @@ namespace covey::core::raft {
 
 namespace {
 
-bool must_leave(const group_state& group) {
-  return group.draining || !group.entries.config().has_voter(group.self);
-}
-
 bool target_is_newer(const group_state& group) {
   auto epoch = group.entries.config().epoch;
   return !group.wanted.voters.empty()
@@ -247,45 +243,22 @@ void leader::reconfigure() {
     change_voters(repaired_voters(), now.epoch);
 }
 
-bool leader::should_leave() const {
-  return must_leave(group_) || (!has_room(group_.self) && quorum_has_room());
-}
-
-voter_id leader::successor() const {
-  const auto& config = group_.entries.config();
-  if (config.is_joint()
-      || group_.commit < std::max(noop_index_, group_.entries.config_index()))
-    return 0;
-  auto can_lead = [&](voter_id id) {
-    return id != group_.self && config.has_voter(id)
-           && replicas_.at(id).can_lead(group_.settings)
-           && replicas_.at(id).is_caught_up(group_);
-  };
-  auto can_write = [&](voter_id id) {
-    return can_lead(id) && has_room(id);
-  };
-  const auto& wanted = group_.wanted;
-  auto best
-    = std::find_if(wanted.voters.begin(), wanted.voters.end(), can_write);
-  if (best != wanted.voters.end()
-      && (best == wanted.voters.begin() || should_leave()
-          || wanted.rank_of(*best) < wanted.rank_of(group_.self)))
-    return *best;
-  if (!should_leave())
-    return 0;
-  auto i = std::find_if(config.voters.begin(), config.voters.end(), can_write);
-  if (i == config.voters.end() && must_leave(group_))
-    i = std::find_if(config.voters.begin(), config.voters.end(), can_lead);
-  return i != config.voters.end() ? *i : 0;
+departure leader::why_leave() const {
+  if (group_.draining || !group_.entries.config().has_voter(group_.self))
+    return departure::forced;
+  if (!has_room(group_.self) && quorum_has_room())
+    return departure::full_disk;
+  return departure::none;
 }
 
 void leader::hand_over() {
-  if (handover_ticks_ == 0
-      && (should_leave()
+  if (auto why = why_leave();
+      handover_ticks_ == 0
+      && (why != departure::none
           || preferred_ticks_ >= group_.settings.rebalance_ticks)) {
-    handover_to_ = successor();
+    handover_to_ = successor_of(group_, replicas_, why);
     // Requests pause until the successor has the whole log.
-    if (handover_to_ != 0 && !should_leave()
+    if (handover_to_ != 0 && why == departure::none
         && replicas_.at(handover_to_).match() < earlier_last_index_)
       handover_to_ = 0;
     handover_sent_ = false;
@@ -328,7 +301,9 @@ bool leader::tick(const silence_excuse& excuses) {
   });
   if (!has_quorum)
     return false;
-  preferred_ticks_ = successor() != 0 ? preferred_ticks_ + 1 : 0;
+  preferred_ticks_ = successor_of(group_, replicas_, why_leave()) != 0
+                       ? preferred_ticks_ + 1
+                       : 0;
   if (handover_ticks_ > 0 && --handover_ticks_ == 0 && handover_to_ != 0) {
     handover_to_ = 0;
     preferred_ticks_ = 0;

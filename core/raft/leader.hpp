@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/raft/bare_majority.hpp"
-#include "covey/core/raft/replication.hpp"
+#include "covey/core/raft/succession.hpp"
 
 #include <map>
 
@@ -48,6 +48,10 @@ public:
   /// more.
   void hurry();
 
+  /// Whether a successor has been told to start an election.
+  bool has_handed_over() const {
+    return handover_sent_;
+  }
   bool is_asleep() const {
     return asleep_;
   }
@@ -80,9 +84,7 @@ private:
   bool is_step_due(const replication& x) const;
   /// Lets an exhausted replica discard what a quorum with room has.
   void release(voter_id id);
-  bool should_leave() const;
-  /// The replica that should lead instead of this one; 0 if there is none.
-  voter_id successor() const;
+  departure why_leave() const;
   void hand_over();
   bool may_sleep() const;
 

@@ -127,8 +127,13 @@ void node::resign() {
 void node::enter_term(uint64_t term) {
   if (leader_ || asleep_)
     restart_timer(group_.settings.timeout_ticks());
-  resign();
   group_.term = term;
+  // A sleeping follower that the new leader cannot reach would otherwise take
+  // this node's heartbeats as proof that nothing has changed.
+  if (leader_ && !leader_->has_handed_over())
+    for (const auto& [id, replica] : leader_->replicas())
+      group_.send(id, vote_reply{});
+  resign();
   vote_ = 0;
   vote_changed_ = true;
   follower_.begin_term();

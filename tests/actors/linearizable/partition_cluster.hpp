@@ -158,12 +158,11 @@ public:
   /// A stale read that began at `began_ms`, and has just ended, must reflect
   /// the writes that were acknowledged before the result.
   uint64_t stale_horizon_ms(uint64_t began_ms) const {
-    auto raft = options_.replicas.raft;
-    raft.round_trip_ms = network.longest_round_trip_ms();
     auto since_ms
       = began_ms
-        - core::staleness_limit_ms(newest(), newest().keyspaces().front())
-        - uint64_t{2} * raft.timeout_ticks() * core::raft::tick_ms;
+        - core::staleness_limit_ms(newest(), newest().keyspaces().front());
+    // One frame has travelled to the leader, and another from there.
+    since_ms -= network.longest_transit_ms(since_ms);
     return since_ms - network.longest_transit_ms(since_ms);
   }
 

@@ -34,8 +34,9 @@ test::cluster_shape led_from_the_east(uint32_t partitions) {
   return shape_of("east:1,west:1,north:1", "east", partitions);
 }
 
-partition_node_options with_large_values() {
+partition_node_options with_large_values(core::raft::planted_bug bug) {
   partition_node_options result;
+  result.replicas.raft.planted = bug;
   result.replicas.limits.value_bytes = 4 << 20;
   return result;
 }
@@ -48,8 +49,9 @@ struct response {
 
 struct cluster : test::partition_cluster {
   explicit cluster(const test::cluster_shape& shape,
-                   const test::link_quality& quality = {round_trip_ms / 2})
-    : partition_cluster(1, shape, with_large_values()) {
+                   const test::link_quality& quality = {round_trip_ms / 2},
+                   core::raft::planted_bug bug = core::raft::planted_bug::none)
+    : partition_cluster(1, shape, with_large_values(bug)) {
     is_prompt = true;
     network.set_quality("east", "west", quality);
     network.set_quality("east", "north", quality);
@@ -245,6 +247,30 @@ CAF_TEST(an idle leader in the minority stops serving eventual reads) {
     x.step();
   for (node_index via : {0, 1})
     CAF_CHECK_EQUAL(x.stale_get(via), "failed");
+}
+
+CAF_TEST(the limit holds while a deposed leader excuses the silence of others) {
+  using core::raft::planted_bug;
+  for (auto bug : {planted_bug::none, planted_bug::ignore_majority_age}) {
+    auto shape = shape_of("east:2,west:2,north:1", "east", 1);
+    shape.stale_reads_ms = 1000;
+    cluster x{shape, {5}, bug};
+    x.call(0, {"set", "k", "old"});
+    x.run(200);
+    auto leader = x.leader_of("k").value();
+    auto follower = static_cast<node_index>(1 - leader);
+    CAF_CHECK_LESS(x.call(follower, {"get", "k"}, true).elapsed_ms, 20U);
+    core::host_frame announcement;
+    announcement.responses.push_back(
+      notice_of(x.partition_of("k"), core::notice::large_entry, 10'000));
+    // The notice is from a host without replicas, as for another keyspace.
+    x.worker_of(leader, "k").host->receive(4, encode(announcement));
+    x.nodes[0].side = x.nodes[1].side = 1;
+    CAF_REQUIRE(x.call(2, {"set", "k", "new"}).reply.has_value());
+    x.run(shape.stale_reads_ms);
+    CAF_CHECK_EQUAL(x.stale_get(follower),
+                    bug == planted_bug::none ? "failed" : "old");
+  }
 }
 
 CAF_TEST(a follower learns of a commit together with its client) {

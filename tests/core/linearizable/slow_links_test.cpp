@@ -45,7 +45,8 @@ size_t ticks_until_silent(uint32_t round_trip_ms, size_t ticks_of_progress) {
   monitor.heard(1, header);
   for (size_t tick = 1;; ++tick) {
     auto progress = static_cast<uint32_t>(std::min(tick, ticks_of_progress));
-    if (!monitor.tick({{}, {round_trip_ms, progress}}).empty())
+    if (!monitor.tick({{}, {round_trip_ms, progress}}, tick * raft::tick_ms)
+           .empty())
       return tick;
   }
 }
