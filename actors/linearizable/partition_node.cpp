@@ -107,6 +107,49 @@ void partition_node::submit(const core::partition_id& partition,
   router_.submit(partition, std::move(x), now_ms());
 }
 
+template <class Item>
+void partition_node::send_item(core::member_index to, Item x) {
+  auto relay = relays_.relay_to(to);
+  if (relay)
+    x.relay = path_to(to);
+  outbox_.add(relay.value_or(to), std::move(x));
+}
+
+template <class Item>
+std::optional<core::member_index>
+partition_node::sender_of(core::member_index peer, Item& x) {
+  if (!x.relay)
+    return peer;
+  auto path = *x.relay;
+  if (path.from >= view_->members() || path.to >= view_->members()
+      || path.from == self_ || view_->at(path.from).id.low != path.from_id
+      || view_->at(path.from).state == core::member_state::removed)
+    return std::nullopt;
+  if (path.to != self_) {
+    // An item takes at most one relay, so it cannot circle.
+    if (path.from == peer)
+      outbox_.add(path.to, std::move(x));
+    return std::nullopt;
+  }
+  // The router sends its batches again once the member claims to lead.
+  if (!monitor_.is_alive(path.from, x.partition)
+      && relays_.note_relayed(path.from, peer, now_ms()))
+    router_.peer_lost(path.from, {}, now_ms());
+  return path.from;
+}
+
+void partition_node::seek_relay(core::member_index peer,
+                                const core::batch_response& x) {
+  if (x.what != core::batch_response::kind::leader_report || x.relay
+      || !x.results.empty() || !x.leader || *x.leader == peer
+      || *x.leader == self_ || monitor_.is_alive(*x.leader, x.partition)
+      || !features_.has(core::feature::relayed_batches))
+    return;
+  core::batch probe{x.partition, 0, {0, 1}, false, {}};
+  probe.relay = path_to(*x.leader);
+  outbox_.add(peer, std::move(probe));
+}
+
 void partition_node::take_response(core::member_index from,
                                    const core::batch_response& x) {
   auto results = x.results.view();
@@ -131,14 +174,15 @@ void partition_node::take_response(core::member_index from,
 void partition_node::send_batch(core::member_index to, core::batch x) {
   if (to == self_)
     return take_batch(self_, std::move(x));
-  if (shares_sources_)
+  if (features_.has(core::feature::shared_sources))
     core::share_sources(x.items);
   // Each copy of a batch reads the term anew, after its requests have arrived.
-  if (sends_witnesses_ && replicas_ && !x.writes && !x.may_be_stale
-      && !x.items.empty() && view_->at(to).state != core::member_state::removed)
+  if (features_.has(core::feature::read_witnesses) && replicas_ && !x.writes
+      && !x.may_be_stale && !x.items.empty()
+      && view_->at(to).state != core::member_state::removed)
     if (const auto* replica = replicas_->find(x.partition))
       x.witness = witness_for(replica->raft(), core::voter_of(view_->at(to)));
-  outbox_.add(to, std::move(x));
+  send_item(to, std::move(x));
 }
 
 void partition_node::query_settings() {
@@ -152,7 +196,7 @@ void partition_node::respond(core::member_index to, core::batch_response x) {
   if (to == self_)
     take_response(self_, x);
   else
-    outbox_.add(to, std::move(x));
+    send_item(to, std::move(x));
 }
 
 void partition_node::take_batch(core::member_index from, core::batch x) {
@@ -183,6 +227,8 @@ void partition_node::take_batch(core::member_index from, core::batch x) {
 
 void partition_node::peer_lost(const core::peer_host& peer) {
   router_.peer_lost(peer.member, peer.share, now_ms());
+  for (auto member : relays_.remove_relay(peer.member))
+    router_.peer_lost(member, {}, now_ms());
   if (replicas_ && peer.member < view_->members())
     replicas_->peer_changed(peer, core::host_monitor::news::lost);
 }
@@ -198,6 +244,7 @@ bool partition_node::receive(core::member_index from,
       || !are_all_in(share, x->responses))
     return false;
   core::peer_host sender{from, x->header.sender};
+  relays_.note_direct(from);
   auto news = monitor_.heard(from, x->header);
   if (news == core::host_monitor::news::lost)
     peer_lost(sender);
@@ -209,9 +256,13 @@ bool partition_node::receive(core::member_index from,
       replicas_->receive(from, std::move(message), monitor_);
     }
   for (auto& batch : x->batches)
-    take_batch(from, std::move(batch));
-  for (const auto& response : x->responses)
-    take_response(from, response);
+    if (auto origin = sender_of(from, batch))
+      take_batch(*origin, std::move(batch));
+  for (auto& response : x->responses)
+    if (auto origin = sender_of(from, response)) {
+      take_response(*origin, response);
+      seek_relay(from, response);
+    }
   core::recycle_vectors(*x);
   return true;
 }
@@ -248,6 +299,10 @@ void partition_node::tick(const node_conditions& now) {
   for (const auto& x : outbox_.in_transit())
     if (monitor_.is_transferring(x.peer))
       in_transit_.push_back(x);
+  // Both ends of a relay keep trying the direct way.
+  if (monitor_.is_heartbeat_due())
+    for (auto member : relays_.tick(now_ms()))
+      heartbeats_.insert(member);
   if (!replicas_)
     return;
   majority_ms_ = replicas_->tick(now, monitor_, in_transit_);
@@ -255,7 +310,7 @@ void partition_node::tick(const node_conditions& now) {
     return;
   if (std::exchange(peers_are_stale_, false))
     peers_ = replicas_->peers();
-  heartbeats_ = peers_;
+  heartbeats_.insert(peers_.begin(), peers_.end());
 }
 
 void partition_node::flushed(uint64_t sequence) {
@@ -290,8 +345,7 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
-  shares_sources_ = now.features.has(core::feature::shared_sources);
-  sends_witnesses_ = now.features.has(core::feature::read_witnesses);
+  features_ = now.features;
   now_ms_.reset();
   if (hurry_ms_ && now_ms() >= *hurry_ms_) {
     hurry_ms_.reset();

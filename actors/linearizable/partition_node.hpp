@@ -6,6 +6,7 @@
 #include "covey/core/linearizable/batch_router.hpp"
 #include "covey/core/linearizable/frame_outbox.hpp"
 #include "covey/core/linearizable/host_monitor.hpp"
+#include "covey/core/linearizable/relay_table.hpp"
 #include "covey/core/linearizable/settings_survey.hpp"
 
 namespace covey {
@@ -88,6 +89,19 @@ private:
   std::optional<core::member_index>
   nearby(const core::partition_id& id, std::optional<core::member_index> leader,
          std::optional<core::member_index> avoided) const;
+  /// Sends a batch or response to another member, through its relay if any.
+  template <class Item>
+  void send_item(core::member_index to, Item x);
+  /// Returns the member that has sent a batch or response which `peer` has
+  /// delivered. Nothing if the item was passed on to its receiver, or dropped.
+  template <class Item>
+  std::optional<core::member_index> sender_of(core::member_index peer, Item& x);
+  /// If `x` names a leader that this host does not hear, asks that leader
+  /// through `peer`.
+  void seek_relay(core::member_index peer, const core::batch_response& x);
+  core::relay_path path_to(core::member_index to) const {
+    return {self_, to, view_->at(self_).id.low};
+  }
   void take_batch(core::member_index from, core::batch x);
   void respond(core::member_index to, core::batch_response x);
   void take_response(core::member_index from, const core::batch_response& x);
@@ -108,8 +122,9 @@ private:
   std::optional<replica_set> replicas_;
   /// The large messages that their links were delivering at the last tick.
   std::vector<core::frame_outbox::transit> in_transit_;
-  bool shares_sources_ = false;
-  bool sends_witnesses_ = false;
+  core::relay_table relays_;
+  /// As of the last turn.
+  core::feature_set features_;
   std::optional<uint64_t> now_ms_;
   /// When the leaders must send what they have deferred.
   std::optional<uint64_t> hurry_ms_;

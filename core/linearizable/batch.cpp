@@ -14,6 +14,8 @@ constexpr unsigned batch_flag_slots = 2;
 constexpr unsigned batch_flag_stale = 4;
 constexpr unsigned batch_flag_bulk = 8;
 constexpr unsigned batch_flag_witness = 16;
+/// Also added to the outcome of a response.
+constexpr unsigned batch_flag_relay = 32;
 /// Added to the number of workers in a header that ends with a majority age.
 constexpr uint64_t header_flag_age = 128;
 static_assert(max_partition_hosts < header_flag_age);
@@ -43,6 +45,20 @@ void read_address(byte_reader& in, Batch& x) {
   x.number = {in.varint(), in.varint()};
 }
 
+void write_relay(byte_writer& out, const std::optional<relay_path>& x) {
+  if (!x)
+    return;
+  out.u16(x->from);
+  out.u16(x->to);
+  out.u64(x->from_id);
+}
+
+std::optional<relay_path> read_relay(byte_reader& in, unsigned flags) {
+  if ((flags & batch_flag_relay) == 0)
+    return std::nullopt;
+  return relay_path{in.u16(), in.u16(), in.u64()};
+}
+
 void write_batch(byte_writer& out, const batch& x) {
   write_address(out, x);
   auto has_slots
@@ -50,11 +66,12 @@ void write_batch(byte_writer& out, const batch& x) {
         return item.slot != batch_item::no_slot;
       });
   auto has_witness = x.witness.voter != 0;
-  out.u8(static_cast<uint8_t>((x.writes ? batch_flag_writes : 0)
-                              | (has_slots ? batch_flag_slots : 0)
-                              | (x.may_be_stale ? batch_flag_stale : 0)
-                              | (x.is_bulk ? batch_flag_bulk : 0)
-                              | (has_witness ? batch_flag_witness : 0)));
+  out.u8(static_cast<uint8_t>(
+    (x.writes ? batch_flag_writes : 0) | (has_slots ? batch_flag_slots : 0)
+    | (x.may_be_stale ? batch_flag_stale : 0)
+    | (x.is_bulk ? batch_flag_bulk : 0) | (has_witness ? batch_flag_witness : 0)
+    | (x.relay ? batch_flag_relay : 0)));
+  write_relay(out, x.relay);
   if (has_witness) {
     out.u64(x.witness.voter);
     out.varint(x.witness.term);
@@ -77,6 +94,7 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   x.writes = (flags & batch_flag_writes) != 0;
   x.may_be_stale = !x.writes && (flags & batch_flag_stale) != 0;
   x.is_bulk = (flags & batch_flag_bulk) != 0;
+  x.relay = read_relay(in, flags);
   if ((flags & batch_flag_witness) != 0)
     x.witness = {in.u64(), in.varint()};
   auto n = in.varint();
@@ -96,7 +114,9 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
 
 void write_response(byte_writer& out, const batch_response& x) {
   write_address(out, x);
-  out.u8(static_cast<uint8_t>(x.what));
+  out.u8(static_cast<uint8_t>(static_cast<unsigned>(x.what)
+                              | (x.relay ? batch_flag_relay : 0)));
+  write_relay(out, x.relay);
   out.varint(x.term);
   out.varint(x.leader ? *x.leader + 1U : 0);
   out.bytes(x.results.view());
@@ -105,7 +125,9 @@ void write_response(byte_writer& out, const batch_response& x) {
 void read_response(byte_reader& in, const shared_bytes& buffer,
                    batch_response& x) {
   read_address(in, x);
-  x.what = static_cast<batch_response::kind>(in.u8());
+  unsigned outcome = in.u8();
+  x.what = static_cast<batch_response::kind>(outcome & ~batch_flag_relay);
+  x.relay = read_relay(in, outcome);
   x.term = in.varint();
   if (auto leader = in.varint(); leader != 0 && leader <= max_members)
     x.leader = static_cast<member_index>(leader - 1);

@@ -51,6 +51,16 @@ struct batch_item {
   uint16_t end_slot = 0;
 };
 
+/// The ends of a batch or response that travels through a third member. Needs
+/// `feature::relayed_batches`.
+struct relay_path {
+  member_index from = 0;
+  member_index to = 0;
+  /// The low half of the sender's UUID. The receiver's epoch may have given the
+  /// index `from` to another member.
+  uint64_t from_id = 0;
+};
+
 /// Operations for one partition. Without any, it asks who leads.
 struct batch {
   partition_id partition;
@@ -67,6 +77,7 @@ struct batch {
   bool is_bulk = false;
   /// Of this copy of a batch of strong reads. Needs `feature::read_witnesses`.
   raft::witness witness{};
+  std::optional<relay_path> relay{};
 };
 
 struct batch_response {
@@ -91,6 +102,7 @@ struct batch_response {
   std::optional<member_index> leader;
   /// Encoded `operation_result`s.
   shared_bytes results;
+  std::optional<relay_path> relay{};
 };
 
 /// DO NOT CHANGE: these are the `results` of a `leader_report` that is a

@@ -68,6 +68,7 @@ public:
 
   void heal() {
     cluster_.loss_percent = 0;
+    cluster_.broken_lines.clear();
     for (node_index i = 0; i < cluster_.nodes.size(); ++i) {
       cluster_.nodes[i].side = 0;
       cluster_.nodes[i].hears_epochs = true;
@@ -147,6 +148,7 @@ public:
         cluster_.has_all_features = true;
         break;
       default:
+        cluster_.broken_lines.emplace(victim, any());
         break;
     }
   }

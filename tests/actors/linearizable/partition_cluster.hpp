@@ -298,6 +298,8 @@ public:
   simulated_network network;
   std::deque<node> nodes;
   std::vector<replica_set::view_handle> views;
+  /// Pairs of nodes between which nothing passes, in either direction.
+  std::set<std::pair<index, index>> broken_lines;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
   std::function<void(const core::host_frame&)> on_frame;
@@ -320,6 +322,11 @@ public:
 private:
   bool is_done_now(uint64_t percent) {
     return is_prompt || chance(percent);
+  }
+
+  bool is_linked(index x, index y) const {
+    return nodes[x].side == nodes[y].side
+           && broken_lines.count({x, y}) + broken_lines.count({y, x}) == 0;
   }
 
   void add_nodes() {
@@ -464,7 +471,7 @@ private:
         run_worker(i, w);
     // Transfers stall during a network partition, and continue after it.
     for (index to = 0; to < nodes.size(); ++to)
-      if (nodes[to].side == x.side)
+      if (is_linked(i, to))
         network.link(i, to).run_sender(now_ms);
   }
 
@@ -521,7 +528,7 @@ private:
       bytes_sent += frame.bytes.size();
       if (on_frame)
         on_frame(core::decode_host_frame(frame.bytes).value());
-      if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
+      if (is_up(to) && is_linked(i, to) && !chance(loss_percent))
         network.link(i, to).send(std::move(frame), now_ms);
     }
     for (auto& done : out.completions)

@@ -319,6 +319,40 @@ CAF_TEST(two data centres carry on within five seconds without the third) {
   }
 }
 
+CAF_TEST(requests are relayed while the line to the leader is broken) {
+  cluster x{led_from_the_east(1)};
+  auto leader = x.leader_of("k").value();
+  auto term = x.leader_reports()[0].term;
+  size_t relayed = 0;
+  x.on_frame = [&relayed](const core::host_frame& frame) {
+    for (const auto& batch : frame.batches)
+      relayed += batch.relay ? 1 : 0;
+  };
+  int64_t writes = 0;
+  // One of these nodes has a replica, and the other has none.
+  auto write_in_the_west = [&] {
+    for (node_index via : {2, 3}) {
+      CAF_CHECK_EQUAL(x.call(via, {"incr", "k"}).reply.value().number,
+                      ++writes);
+      CAF_CHECK_EQUAL(x.call(via, {"get", "k"}).reply.value().text,
+                      std::to_string(writes));
+    }
+  };
+  write_in_the_west();
+  x.broken_lines = {{leader, 2}, {leader, 3}};
+  for (uint64_t pause_ms : {0, 100, 3000, 30'000}) {
+    x.run(pause_ms);
+    write_in_the_west();
+  }
+  CAF_CHECK_GREATER(relayed, 0U);
+  CAF_CHECK_EQUAL(x.leader_reports()[0].term, term);
+  x.broken_lines.clear();
+  x.run(2000);
+  relayed = 0;
+  write_in_the_west();
+  CAF_CHECK_EQUAL(relayed, 0U);
+}
+
 CAF_TEST(a large value on a slow link causes no election and holds up nothing) {
   for (uint64_t mbit_per_s : {20, 4}) {
     cluster x{led_from_the_east(2), {40, mbit_per_s}};
