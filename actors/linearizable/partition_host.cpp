@@ -262,7 +262,7 @@ void partition_host_state::tick() {
   advance_splits();
   clients_->retry_waiting(*view_, now_ms);
   clients_->expire_feed_waits(now_ms);
-  steps_->tick();
+  steps_->tick(features_);
   partitions_->tick(conditions());
   publish();
   schedule_turn();

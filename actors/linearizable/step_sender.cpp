@@ -51,7 +51,8 @@ void step_sender::on_answer(const client_answer& x) {
                           "a partition's reply was lost; retry"});
 }
 
-void step_sender::tick() {
+void step_sender::tick(core::feature_set features) {
+  features_ = features;
   round_trip_ms_ = 0;
   for (core::member_index m = 0; m < view_->members(); ++m)
     if (const auto& peer = node_->cluster.peers[m]; peer.up)

@@ -98,6 +98,8 @@ void with_last_field(T& x, [[maybe_unused]] F f) {
     f(x.page.only_keys);
   else if constexpr (std::is_same_v<type, restore_request>)
     f(x.standby);
+  else if constexpr (std::is_same_v<type, transaction_step>)
+    f(x.max_wait_ms);
 }
 
 template <class T>

@@ -81,11 +81,24 @@ key_locks::rank key_locks::seniority() const {
 
 key_locks::waiter& key_locks::wait() {
   refused_members_.insert(current_.member);
-  auto& x = waiters_.try_emplace(current_.id, waiter{seniority(), {now_ms_}})
-              .first->second;
+  auto [i, is_new]
+    = waiters_.try_emplace(current_.id, waiter{seniority(), {now_ms_}});
+  auto& x = i->second;
+  if (is_new && current_.max_wait_ms)
+    x.too_late_ms
+      = now_ms_ + std::min(*current_.max_wait_ms, UINT64_MAX - now_ms_);
   sequence_ = std::max(sequence_, x.seniority.second);
   x.tries.note_try(now_ms_);
   return x;
+}
+
+bool key_locks::begin_step(uint64_t age_ms,
+                           std::optional<uint64_t> max_wait_ms) {
+  current_.age_ms = age_ms;
+  current_.max_wait_ms = max_wait_ms;
+  auto own = waiters_.find(current_.id);
+  return !max_wait_ms || own == waiters_.end()
+         || now_ms_ < own->second.too_late_ms;
 }
 
 void key_locks::reserve(waiter& x, std::string_view place) {
@@ -110,8 +123,11 @@ bool key_locks::is_reserved(std::string_view place) const {
   for (auto i = queue->second.begin();
        i != queue->second.end() && i->first < own; ++i)
     if (const auto& x = waiters_.at(i->second);
-        !x.is_served && x.tries.is_expected(now_ms_, timeouts_)
-        && (!x.stuck_at || *x.stuck_at == place))
+        !x.is_served
+        && x.tries.is_expected(now_ms_, timeouts_)
+        // A key must not stay free for a waiter whose next try comes too late.
+        && x.tries.seen_ms + x.tries.pause_ms < x.too_late_ms
+        && now_ms_ < x.too_late_ms && (!x.stuck_at || *x.stuck_at == place))
       return true;
   return false;
 }

@@ -44,10 +44,10 @@ public:
   /// `id` is the same for all attempts of the operation. `now_ms` is monotonic.
   void begin_operation(uint64_t id, uint32_t member, bool writes,
                        uint64_t now_ms);
-  /// The operation is a step of a transaction that began this long ago.
-  void set_age(uint64_t ms) {
-    current_.age_ms = ms;
-  }
+  /// The operation is a step of a transaction that began `age_ms` ago. Returns
+  /// false if it has waited for longer than `max_wait_ms` since its first try,
+  /// so that a lock is of no use to it.
+  bool begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms = {});
   /// The operation was not refused for a lock.
   void end_operation();
   /// Equal operations in one batch share their seniority until this is called.
@@ -114,6 +114,7 @@ private:
     uint64_t age_ms = 0;
     bool takes_locks = false;
     bool has_met_stuck_holder = false;
+    std::optional<uint64_t> max_wait_ms{};
   };
   struct holder_times {
     uint64_t since_ms = 0;
@@ -135,6 +136,8 @@ private:
     std::optional<std::string> stuck_at{};
     std::vector<std::string> places{};
     bool is_served = false;
+    /// From this time on, it takes no lock.
+    uint64_t too_late_ms = UINT64_MAX;
   };
 
   /// Notes that the current operation is refused.

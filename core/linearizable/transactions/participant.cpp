@@ -277,9 +277,10 @@ operation_result participant::run(transaction_step x, execution_context context,
   if (rows_.is_damaged() || rows_.reader().failed())
     return {
       operation_status::storage_failed, {}, std::string{damaged_rows_text}};
-  rows_.notes().locks.set_age(x.age_ms);
   rows_.notes().locks.timeouts() = lock_timeouts{context.round_trip_ms};
-  auto reply = run_step(x, context, now_ms);
+  auto reply = rows_.notes().locks.begin_step(x.age_ms, x.max_wait_ms)
+                 ? run_step(x, context, now_ms)
+                 : step_reply{verdict_type::conflict};
   if (refuses_step(reply.result.status))
     return std::move(reply.result);
   return {operation_status::ok, {}, encode(reply)};

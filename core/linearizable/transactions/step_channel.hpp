@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/linearizable/operation.hpp"
 
 namespace covey::core {
@@ -24,6 +25,10 @@ public:
   /// From this node to the most distant member that it is connected to.
   virtual uint32_t round_trip_ms() const {
     return 0;
+  }
+  /// The features that steps may use.
+  virtual feature_set features() const {
+    return {newest_epoch_format};
   }
   lock_timeouts timeouts() const {
     return lock_timeouts{round_trip_ms()};

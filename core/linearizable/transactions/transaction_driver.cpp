@@ -18,6 +18,9 @@ constexpr uint32_t max_unlocked_reads = 2;
 constexpr uint32_t max_timeout_doublings = 3;
 /// With the time of one step, it leaves time to say that nothing was written.
 constexpr uint64_t decision_margin_ms = 200;
+/// After a lock is granted, its reply and a round of prepares take up to four
+/// round trips, and this long for their syncs.
+constexpr uint64_t after_lock_ms = 100;
 /// Of the results of one part, and of all parts together.
 constexpr uint64_t max_part_result_bytes = 16 << 20;
 constexpr uint64_t max_gathered_bytes = 256 << 20;
@@ -36,6 +39,11 @@ public:
       = request_.deadline_ms - std::min(request_.deadline_ms, channel.now_ms());
     auto margin_ms = decision_margin_ms + 2 * uint64_t{channel.round_trip_ms()};
     give_up_ms_ = request_.deadline_ms - std::min(margin_ms, left_ms / 4);
+    auto rest_ms = after_lock_ms + 4 * uint64_t{channel.round_trip_ms()};
+    limits_waits_ = channel.features().has(feature::limited_lock_waits)
+                    && !std::holds_alternative<pin_request>(request_.body);
+    last_lock_ms_
+      = give_up_ms_ - (limits_waits_ ? std::min(rest_ms, left_ms / 2) : 0);
   }
 
   void begin_attempt() {
@@ -45,7 +53,10 @@ public:
         operation_result{operation_status::invalid,
                          {},
                          "the keyspace has been emptied or removed; retry"});
-    if (attempt_ && channel_.now_ms() >= give_up_ms_)
+    // Only an attempt that has tried to lock has been refused for its age.
+    if (attempt_
+        && channel_.now_ms()
+             >= (prepared_end_ != 0 ? last_lock_ms_ : give_up_ms_))
       return done_(operation_result{operation_status::locked, {}, {}});
     parts_ = divide(request_, *ks);
     replies_.assign(parts_.size(), {});
@@ -113,6 +124,9 @@ private:
       step.may_wait = may_wait(i);
       step.patience_ms = patience_ms;
       step.age_ms = channel_.now_ms() - began_ms_;
+      if (what == kind::prepare && limits_waits_)
+        step.max_wait_ms
+          = last_lock_ms_ - std::min(last_lock_ms_, channel_.now_ms());
       step.request = i == 0 ? request_.request : request_id{};
       step.range = parts_[i].range;
       step.max_result_bytes = std::min(
@@ -326,6 +340,9 @@ private:
   raft::planted_bug planted_;
   uint64_t began_ms_;
   uint64_t give_up_ms_ = 0;
+  /// A lock that came later would only delay the transactions that can finish.
+  uint64_t last_lock_ms_ = 0;
+  bool limits_waits_ = false;
   uint32_t aborted_attempts_ = 0;
   uint32_t unlocked_reads_ = 0;
   bool has_probed_ = false;

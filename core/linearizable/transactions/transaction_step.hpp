@@ -6,6 +6,8 @@
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
 
+#include <optional>
+
 namespace covey::core {
 
 /// Finds the partition of a part, wherever its range is: by the key in an
@@ -78,6 +80,9 @@ struct transaction_step {
   uint64_t max_result_bytes = 0;
   /// An encoded `operation`; for `decide`, an encoded `operation_result`.
   std::string body{};
+  /// Of `prepare`: with a lock that it got later than this after its first try,
+  /// the transaction could not finish. Needs `feature::limited_lock_waits`.
+  std::optional<uint64_t> max_wait_ms{};
 
   bool writes() const {
     return what != kind::read && what != kind::check && what != kind::inquire;

@@ -189,6 +189,36 @@ CAF_TEST(a transaction over four partitions takes three round trips) {
   CAF_CHECK_LESS_OR_EQUAL(x.round_trips(0, request), 3 * 1.1);
 }
 
+CAF_TEST(transactions on a hot key keep their rate when most must give up) {
+  cluster x{led_from_the_east(2)};
+  auto tags = x.tags();
+  auto commits_of = [&](size_t clients, size_t hot) {
+    size_t running = 0;
+    size_t begun = 0;
+    size_t commits = 0;
+    // Only the steady state counts, after the first clients have given up.
+    auto from_ms = x.now_ms + 10'000;
+    for (auto end_ms = from_ms + 30'000; x.now_ms < end_ms || running > 0;
+         x.step())
+      for (; running < clients && x.now_ms < end_ms; ++running)
+        x.begin(2,
+                {{"incr", tags[hot]},
+                 {"incr", tags[1 - hot] + std::to_string(++begun)}},
+                false, [&, end_ms](const response& y) {
+                  --running;
+                  if (y.reply && x.now_ms >= from_ms && x.now_ms < end_ms)
+                    ++commits;
+                });
+    CAF_MESSAGE(clients << " clients: " << commits << " commits");
+    return commits;
+  };
+  for (size_t hot : {0, 1}) {
+    auto few = commits_of(3, hot);
+    CAF_CHECK_GREATER(few, 20U);
+    CAF_CHECK_GREATER_OR_EQUAL(5 * commits_of(24, hot), 4 * few);
+  }
+}
+
 CAF_TEST(an eventual read stays in its data centre) {
   cluster x{led_from_the_east(1)};
   x.call(0, {"set", "k", "v"});
