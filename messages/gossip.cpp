@@ -44,6 +44,27 @@ void set_load(const core::told_load& in, Message& out) {
     out.set_disk_room(in.disk_room);
 }
 
+template <class Message>
+core::member_condition condition_of(const Message& in) {
+  const auto& x = in.condition();
+  return {in.has_condition(),
+          {x.disk_ms(), x.network_ms(), x.cpu_ms()},
+          {core::sickness_of(x.sickness()), x.is_hung(), x.is_on_probation()}};
+}
+
+template <class Message>
+void set_condition(const core::member_condition& in, Message& out) {
+  if (!in.is_known)
+    return;
+  auto& x = *out.mutable_condition();
+  x.set_disk_ms(in.delays.disk_ms);
+  x.set_network_ms(in.delays.network_ms);
+  x.set_cpu_ms(in.delays.cpu_ms);
+  x.set_sickness(static_cast<uint32_t>(in.verdict.sick));
+  x.set_is_hung(in.verdict.is_hung);
+  x.set_is_on_probation(in.verdict.is_on_probation);
+}
+
 void to_wire(const core::row_delta& in, wire::RowDelta& out) {
   out.set_member(in.of.member);
   out.set_fingerprint(in.of.fingerprint);
@@ -54,6 +75,7 @@ void to_wire(const core::row_delta& in, wire::RowDelta& out) {
   out.set_carriers_ms(in.carriers_ms);
   out.set_written(in.written);
   set_load(in.told, out);
+  set_condition(in.condition, out);
 }
 
 core::row_delta from_wire(const wire::RowDelta& in) {
@@ -63,7 +85,8 @@ core::row_delta from_wire(const wire::RowDelta& in) {
           in.load(),
           in.carriers_ms(),
           in.written(),
-          load_of(in)};
+          load_of(in),
+          condition_of(in)};
 }
 
 void to_wire(const core::member_row& in, wire::MemberRow& out) {
@@ -88,6 +111,7 @@ void to_wire(const core::member_row& in, wire::MemberRow& out) {
   out.set_epoch_format(in.epoch_format);
   out.set_disk_full(in.disk_full);
   set_load(in.told, out);
+  set_condition(in.condition, out);
   out.set_redis_port(in.redis_port);
   out.set_redis_host(in.redis_host);
   out.set_build(in.build);
@@ -120,6 +144,7 @@ core::member_row from_wire(const wire::MemberRow& in) {
   out.epoch_format = in.epoch_format();
   out.disk_full = in.disk_full();
   out.told = load_of(in);
+  out.condition = condition_of(in);
   out.redis_port = static_cast<uint16_t>(in.redis_port());
   if (core::is_host(in.redis_host()))
     out.redis_host = in.redis_host();

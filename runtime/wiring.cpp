@@ -167,12 +167,12 @@ public:
   partition_host_actor start_partition_host(uint32_t worker) {
     auto config = seeded(options_.partitions);
     config.engine = options_.shard.engine;
-    config.start_helper = [&sys = sys_, engine = config.engine,
+    config.start_helper = [&sys = sys_, engine = config.engine, node = node_,
                            detached = options_.detached_readers,
                            on_start = options_.on_partition_helper] {
       auto helper = detached
-                      ? sys.spawn<caf::detached>(partition_helper, engine)
-                      : sys.spawn(partition_helper, engine);
+                      ? sys.spawn<caf::detached>(partition_helper, engine, node)
+                      : sys.spawn(partition_helper, engine, node);
       if (on_start)
         on_start(caf::actor_cast<caf::strong_actor_ptr>(helper));
       return helper;

@@ -110,6 +110,9 @@ wiring_options wiring_of(const node_config& config) {
   out.link.max_requests = config.links.inflight_requests;
   out.link.burst_bytes = size_t{config.links.burst_kb} << 10;
   out.gossip.membership = membership_of(config.gossip);
+  out.gossip.sickness
+    = {static_cast<uint32_t>(millis(config.gossip.sick)),
+       static_cast<uint64_t>(out.ticker.period / std::chrono::milliseconds{1})};
   out.shard.hint_bytes = config.hints.target_mb << 20;
   out.shard.hint_age_ms = static_cast<uint64_t>(
     std::chrono::milliseconds{config.hints.max_age}.count());

@@ -29,6 +29,14 @@ void note_member(const node_context& node, const std::string& name,
     record_event(node, now.disk_full ? severity::critical : severity::notice,
                  "The disk of " + name
                    + (now.disk_full ? " is full" : " has free space again"));
+  if (auto cause = now.verdict.sick; cause != before.verdict.sick) {
+    if (cause == core::sickness::none)
+      record_event(node, severity::notice, name + " is no longer sick");
+    else
+      record_event(node, severity::warning,
+                   name + " is sick: its " + core::resource_of(cause)
+                     + " is slow");
+  }
   if (now.stalled != before.stalled)
     record_event(node, now.stalled ? severity::warning : severity::notice,
                  "The disk of " + name

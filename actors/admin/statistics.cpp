@@ -144,6 +144,7 @@ void add_statistics(const cluster_snapshot& cluster,
   const raft_totals raft{out};
   const node_totals totals{cluster};
   const auto process = node.process ? node.process() : process_time{};
+  const auto& itself = node.cluster.peers[node.self];
   const auto clock_ahead_ms = clock_ahead_us(node, node.self) / 1000;
 
   auto add = [&out](std::string_view prefix, std::string_view suffix,

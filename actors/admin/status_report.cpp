@@ -47,6 +47,12 @@ void report_health(const cluster_snapshot& cluster, core::member_index m,
   // Falls back to the stored generation until the member has gossiped.
   row.set_run(std::max<uint64_t>(health.run, node.cluster.peers[m].run));
   row.set_stalled(health.stalled);
+  // The last verdict of a member that is down says nothing about it now.
+  if (health.state != core::health::down) {
+    row.set_sickness(static_cast<uint32_t>(health.verdict.sick));
+    row.set_on_probation(health.verdict.as_leader()
+                         == core::fitness::on_probation);
+  }
   row.set_disk_full(health.disk_full);
   row.set_build(health.build);
   row.set_catching_up(health.catching_up);

@@ -45,6 +45,7 @@ void gossiper_state::start(const gossiper_config& config,
                      now_ms());
   owed.emplace(ids.size(), config.membership.heartbeat_ms);
   settled.emplace(node->first_epoch, config.settle_ms);
+  check.emplace(node, config.sickness, config.membership.stalled_ms);
   if (config.reports_usage)
     usage.emplace(node, [this](core::member_index to, frame_kind kind,
                                std::string message) {
@@ -186,7 +187,9 @@ void gossiper_state::tick() {
   for (size_t i = 0; i < links.size(); ++i)
     if (links[i])
       reachable.push_back(static_cast<core::member_index>(i));
-  auto out = membership->tick(now_ms(), own(), reachable);
+  auto state = own();
+  state.condition = check->tick(*view, *membership, now_ms());
+  auto out = membership->tick(now_ms(), state, reachable);
   for (const auto& x : out.probes)
     send(x.to, frame_kind::probe, serialize(x.what));
   for (const auto& x : out.letters)
@@ -324,6 +327,9 @@ void gossiper_state::share_row(core::member_index m) {
   auto knows = row.moving.adopted >= view->id().number;
   auto& peer = node->cluster.peers[m];
   peer.carriers_ms = knows ? row.carriers_ms : 0;
+  const auto& verdict = membership->view().members[m].verdict;
+  peer.sickness = verdict.sick;
+  peer.fitness = verdict.as_leader();
   if (m == node->self)
     return;
   if (!row.host.empty())

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/cluster/self_check.hpp"
 #include "covey/actors/cluster/usage_exchange.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
@@ -30,6 +31,7 @@ struct gossiper_config {
   /// The node has a usage counter.
   bool reports_usage = false;
   planted_bug planted = planted_bug::none;
+  self_check_config sickness{};
 };
 
 /// Tells `core::membership` of time and of what links bring, sends what it
@@ -60,6 +62,7 @@ struct gossiper_state {
   std::optional<core::owed_hints> owed;
   std::optional<core::settled_epoch> settled;
   std::optional<usage_exchange> usage;
+  std::optional<self_check> check;
   /// Links by member; null while down.
   std::vector<gossip_link_actor> links;
   /// What was last noted on disk of the writes of a member.

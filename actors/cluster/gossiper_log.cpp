@@ -51,6 +51,14 @@ void gossiper_state::log_changes() const {
     if (now.stalled != published.members[i].stalled)
       node->log->warn("gossiper: the disk of {} {}", name_of(m),
                       now.stalled ? "has stalled" : "is no longer stalled");
+    if (auto cause = now.verdict.sick;
+        cause != published.members[i].verdict.sick) {
+      if (cause == core::sickness::none)
+        node->log->info("gossiper: {} is no longer sick", name_of(m));
+      else
+        node->log->warn("gossiper: {} is sick: its {} is slow", name_of(m),
+                        core::resource_of(cause));
+    }
     if (now.disk_full != published.members[i].disk_full)
       node->log->warn("gossiper: the disk of {} {}", name_of(m),
                       now.disk_full ? "is full: that node is rejecting writes"

@@ -85,9 +85,11 @@ void replica_router::classify(core::member_index m) {
   x.is_reachable = x.link != nullptr;
   x.takes_writes = x.is_reachable && is_up && !liveness_->stalled(m);
   // Any other member costs more than this node.
-  x.tier = uint64_t{1} << cost_shift | (is_local ? 0 : remote_flag)
-           | (liveness_->catching_up(m) ? catching_up_flag : 0)
-           | (is_up ? 0 : suspected_flag);
+  x.tier
+    = uint64_t{1} << cost_shift | (is_local ? 0 : remote_flag)
+      | (liveness_->catching_up(m) || liveness_->is_sick(m) ? catching_up_flag
+                                                            : 0)
+      | (is_up ? 0 : suspected_flag);
 }
 
 core::home_set
@@ -154,7 +156,10 @@ replica_router::sort_replicas(const core::preference_list& list) const {
     if (!core::contains(list.before & list.after, i))
       keys[i] |= moving_flag;
     if (m == self_) {
-      keys[i] |= node_->disk.catching_up ? catching_up_flag : 0;
+      auto has_sick_disk
+        = node_->cluster.peers[m].sickness == core::sickness::disk;
+      keys[i]
+        |= node_->disk.catching_up || has_sick_disk ? catching_up_flag : 0;
       continue;
     }
     others |= core::only(i);

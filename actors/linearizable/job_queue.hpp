@@ -17,6 +17,8 @@ struct partition_job {
   bool is_upkeep = false;
   /// Owns everything that it uses, because it may outlive its replica.
   std::function<void(storage::session&)> run;
+  /// It may compute for long, so its duration says nothing about the disk.
+  bool is_long = false;
 };
 
 /// Collects jobs, and calls a function on the host's thread after each.

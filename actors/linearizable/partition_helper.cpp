@@ -4,9 +4,12 @@ namespace covey {
 
 partition_helper_actor::behavior_type partition_helper(
   partition_helper_actor::stateful_pointer<partition_helper_state> self,
-  storage::engine* engine) {
+  storage::engine* engine, const node_context_ptr& node) {
   self->state.session = engine->open_partition_session();
-  return {[self](partition_job& job) {
+  return {[self, node](partition_job& job) {
+    std::optional<timed_disk_job> timed;
+    if (!job.is_upkeep && !job.is_long)
+      timed.emplace(node->disk.reads, self->clock());
     job.run(*self->state.session);
     return job.id;
   }};

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/linearizable/job_queue.hpp"
+#include "covey/actors/node/node_context.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
@@ -28,7 +29,7 @@ struct partition_helper_state {
 /// Spawn detached in production. `engine` outlives the actor.
 partition_helper_actor::behavior_type partition_helper(
   partition_helper_actor::stateful_pointer<partition_helper_state> self,
-  storage::engine* engine);
+  storage::engine* engine, const node_context_ptr& node);
 
 /// Assigns jobs to helpers, which it starts on demand.
 class helper_pool {

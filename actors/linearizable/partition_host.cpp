@@ -182,6 +182,8 @@ void partition_host_state::publish() {
   if (replicas != nullptr) {
     auto activity = replicas->take_activity();
     worker.counters.raft_elections += activity.elections;
+    worker.counters.raft_lost_leaderships += activity.lost_leaderships;
+    worker.counters.raft_isolated_ticks += activity.is_isolated ? 1 : 0;
     worker.counters.raft_long_operations += activity.long_operations;
     worker.counters.raft_slowed_ticks += activity.slowed_ticks;
     worker.counters.raft_expiry_lag_ms = activity.expiry_lag_ms;
@@ -439,8 +441,12 @@ partition_host_actor::behavior_type partition_host_state::start(
   };
   conditions_.link_to = [node = node_.get()](core::member_index m) {
     const auto& peer = node->cluster.peers[m];
-    return core::link_state{peer.distance_us / 1000, peer.transfer_progress,
-                            !peer.up};
+    uint32_t round_trip_us = peer.distance_us;
+    // The distance rises too slowly for a handover through a sick network.
+    if (node->cluster.peers[node->self].sickness == core::sickness::network)
+      round_trip_us = std::max<uint32_t>(round_trip_us, peer.round_trip_us);
+    return core::link_state{round_trip_us / 1000, peer.transfer_progress,
+                            !peer.up, peer.fitness};
   };
   flusher_ = flusher;
   keeper_ = keeper;

@@ -150,7 +150,7 @@ void partition_leader::lend(leader_work::task x, bool is_long) {
         work->run(session, std::move(x));
       };
   host_.jobs.add(
-    {0, false, std::move(run)},
+    {0, false, std::move(run), is_long},
     [&host = host_, state = phase_, id = id_, is_long, memory = memory_] {
       *state = phase::done;
       host.on_returned(id, is_long);

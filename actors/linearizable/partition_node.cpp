@@ -285,6 +285,8 @@ void partition_node::tick(const node_conditions& now) {
   for (core::member_index m = 0; m < links.size(); ++m)
     if (m != self_)
       links[m] = now.link_to(m);
+    else
+      links[m].as_leader = now.link_to(m).as_leader;
   auto silent = monitor_.tick(links, now_ms());
   outbox_.tick(monitor_.is_heartbeat_due());
   router_.tick(now_ms(), monitor_.round_trip_ms(), [this](auto m) {

@@ -132,6 +132,7 @@ replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
     services_, std::move(stored), voter_, options_.raft, random_());
   x.replica->raft().set_retained_bytes(retention_.per_replica());
   x.replica->raft().set_disk(disk);
+  x.replica->raft().set_unfit(unfit_);
   if (draining_)
     x.replica->raft().drain();
   return x;
@@ -312,6 +313,9 @@ uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
       return member && hosts.excuses_silence(*member, id);
     };
     raft.tick(round_trip_ms_, std::ref(excuses));
+    if (raft.leader_id() == 0 && group.entries.config().has_voter(voter_)
+        && !group.entries.config().has_quorum(is_alive))
+      budget_.activity.is_isolated = true;
     dirty_.insert(id);
   } else if (raft.as_leader() != nullptr) {
     // Only a leader that is awake can resign.
@@ -353,8 +357,15 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
   share_retained_bytes();
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
+  core::raft::unfit_voters unfit;
+  for (auto [member, fitness] : hosts.unfit())
+    unfit.emplace(core::voter_of(view_->at(member)), fitness);
+  if (unfit != *unfit_)
+    unfit_ = std::make_shared<const core::raft::unfit_voters>(std::move(unfit));
   auto majority_ms = UINT64_MAX;
   for (auto& [id, x] : replicas_) {
+    if (x.replica->raft().group().unfit != unfit_)
+      x.replica->raft().set_unfit(unfit_);
     if (disk_has_changed)
       report_disk(id);
     auto& lag_ms = budget_.activity.expiry_lag_ms;
@@ -504,6 +515,9 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
   const auto& raft = x.replica->raft();
   budget_.activity.elections
     += raft.elections() - std::exchange(x.elections, raft.elections());
+  budget_.activity.lost_leaderships
+    += raft.lost_leaderships()
+       - std::exchange(x.lost_leaderships, raft.lost_leaderships());
   std::pair now{raft.leader_id(), raft.group().term};
   if (std::exchange(x.reported, now) != now)
     if (auto leader = member_of(now.first))

@@ -153,6 +153,7 @@ private:
     /// The last leader and term that `run_turn` has reported.
     std::pair<core::raft::voter_id, uint64_t> reported;
     uint64_t elections = 0;
+    uint64_t lost_leaderships = 0;
     /// Not 0: this Raft write is durable, but the replica has not been told.
     uint64_t withheld_write = 0;
     /// The last epoch that concerns the partition.
@@ -208,6 +209,8 @@ private:
   bool changed_ = true;
   bool log_has_grown_ = false;
   uint32_t round_trip_ms_ = 0;
+  std::shared_ptr<const core::raft::unfit_voters> unfit_
+    = std::make_shared<const core::raft::unfit_voters>();
 };
 
 } // namespace covey

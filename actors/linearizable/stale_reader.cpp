@@ -90,7 +90,7 @@ void stale_reader::execute(core::execution_context context,
     lent->run(session, std::move(x), horizon);
   };
   // A write-out would show the helper later entries.
-  host_.jobs.add({0, false, std::move(run)},
+  host_.jobs.add({0, false, std::move(run), is_long},
                  [&host = host_, lent = work_, id = id_, is_long,
                   hold = rows.hold_write_out()] {
                    lent->is_lent = false;

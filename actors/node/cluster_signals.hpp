@@ -11,6 +11,7 @@
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/actors/node/version_signals.hpp"
 #include "covey/core/base/check.hpp"
+#include "covey/core/cluster/gossip/member_condition.hpp"
 #include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/caller_directory.hpp"
 
@@ -65,6 +66,11 @@ struct peer_state {
   /// The peer's core::health, as a number.
   /// Written by: the gossiper.
   std::atomic<uint8_t> health{0};
+  /// The member's verdict on itself, as `core::member_verdict` has it.
+  /// Written by: the gossiper, also for this node. Safety never depends on
+  /// them.
+  std::atomic<core::sickness> sickness{core::sickness::none};
+  std::atomic<core::fitness> fitness{core::fitness::fit};
   /// The newest epoch format that the peer reports. 0: not known.
   /// Written by: the runtime at start-up, and then the gossiper.
   std::atomic<uint32_t> epoch_format{0};
@@ -96,6 +102,8 @@ struct peer_state {
     round_trip_us = distance_us = 0;
     run = written = written_run = carriers_ms = 0;
     health = 0;
+    sickness = core::sickness::none;
+    fitness = core::fitness::fit;
     epoch_format = 0;
     versions = handshake_versions{};
     redis_port = 0;

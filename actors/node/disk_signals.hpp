@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/disk_jobs.hpp"
 #include "covey/actors/node/doubt_state.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
@@ -75,6 +76,11 @@ struct disk_signals {
   /// Written by: each storage shard, directly after `oldest_hint_ms` and under
   /// the same rule.
   std::vector<std::shared_ptr<const core::hint_report>> hint_reports;
+  /// Written by: the flusher.
+  shared_job_meter syncs;
+  /// Separate, so that quick syncs do not hide slow reads.
+  /// Written by: the disk readers and the partition helpers.
+  shared_job_meter reads;
   /// Whether the disk may lack data that it once held.
   doubt_state doubt;
 };

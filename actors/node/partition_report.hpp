@@ -44,6 +44,10 @@ struct replica_report {
 struct partition_activity {
   /// Elections that the node has started.
   uint64_t elections = 0;
+  /// As `raft::node::lost_leaderships`.
+  uint64_t lost_leaderships = 0;
+  /// A replica has no leader, and hears no majority of its group.
+  bool is_isolated = false;
   uint64_t snapshot_bytes = 0;
   uint64_t long_operations = 0;
   /// Ticks at which writes waited for the write-out.

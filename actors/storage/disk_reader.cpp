@@ -66,7 +66,8 @@ disk_reader(disk_reader_actor::stateful_pointer<disk_reader_state> self,
   st.node = node;
   st.session = config.engine->open_session();
   return {
-    [&st](const keys_query& query) {
+    [&st, self](const keys_query& query) {
+      timed_disk_job timed{st.node->disk.reads, self->clock()};
       return st.read(query);
     },
     [&st](const range_query& query) {

@@ -12,10 +12,13 @@ void flusher_state::flush() {
   // Raft relies on its votes and entries whatever storage.durability says.
   auto on_disk = !std::equal(wanted.begin() + node->shards, wanted.end(),
                              done.begin() + node->shards);
-  if (on_disk)
-    config.engine->sync();
-  else
-    on_disk = config.engine->flush();
+  {
+    timed_disk_job timed{node->disk.syncs, self->clock()};
+    if (on_disk)
+      config.engine->sync();
+    else
+      on_disk = config.engine->flush();
+  }
   ++node->worker.counters.flushes;
   for (size_t shard = 0; shard < wanted.size(); ++shard)
     if (wanted[shard] != done[shard]) {

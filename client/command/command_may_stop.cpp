@@ -61,6 +61,8 @@ void judge(const wire::StatusReply& s, const std::string& name,
       object("is rejecting writes because its disk is full");
     else if (m.stalled())
       object("has a stalled disk");
+    else if (m.sickness() != 0)
+      object("is sick");
   }
 }
 

@@ -53,6 +53,8 @@ ordered_json members_json(const wire::StatusReply& s) {
        {"round_trip_us", m.round_trip_us()},
        {"connected", m.up()},
        {"stalled", m.stalled()},
+       {"sickness", sickness_of(m)},
+       {"on_probation", m.on_probation()},
        {"disk_full", m.disk_full()},
        {"catching_up", m.catching_up()},
        {"clock_ahead_us", m.clock_ahead_us()},
@@ -92,6 +94,10 @@ std::string state_text(const wire::MemberStatus& m) {
   std::string result = health_of(m);
   if (m.state() != 0)
     result += std::string{", "} + membership_of(m);
+  if (auto cause = sickness_of(m); !cause.empty())
+    result += ", sick (" + cause + ")";
+  if (m.on_probation())
+    result += ", on probation";
   if (m.stalled())
     result += ", disk stalled";
   if (m.disk_full())

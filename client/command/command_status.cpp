@@ -11,6 +11,7 @@
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/core/cluster/gossip/member_condition.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
@@ -67,6 +68,12 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
                                          const partition_survey& survey) {
   std::vector<std::string> result{s.port_problems().begin(),
                                   s.port_problems().end()};
+  for (const auto& m : s.members())
+    if (auto cause = core::sickness_of(m.sickness());
+        cause != core::sickness::none)
+      result.push_back(m.name() + " is sick: its " + core::resource_of(cause)
+                       + " is slow, so other replicas lead its partitions; "
+                         "check that machine");
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
   std::string standbys;

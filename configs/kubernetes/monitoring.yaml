@@ -175,6 +175,20 @@ spec:
         for: 10m
         labels:
           severity: ticket
+      - alert: CoveyNodeSick
+        annotations:
+          action: Other replicas lead its partitions meanwhile, but the cluster may not
+            tolerate another failure. Check that resource on the machine, or replace the
+            node.
+          runbook: docs/how-to/troubleshoot.md#a-node-is-sick
+          summary: '{{ $labels.instance }} is much slower than its peers because of its
+            {{ $labels.cause }}'
+        expr: label_replace(covey_health_sick_disk > 0, "cause", "disk", "", "") or label_replace(covey_health_sick_network
+          > 0, "cause", "network", "", "") or label_replace(covey_health_sick_cpu > 0,
+          "cause", "cpu", "", "")
+        for: 1m
+        labels:
+          severity: ticket
       - alert: CoveyClockWrong
         annotations:
           action: Run 'covey members' to identify the members, then fix time synchronization

@@ -145,6 +145,20 @@ groups:
             Otherwise add nodes or reduce the write load.
           runbook: docs/how-to/troubleshoot.md#requests-are-slow
 
+      - alert: CoveyNodeSick
+        expr: >-
+          label_replace(covey_health_sick_disk > 0, "cause", "disk", "", "")
+          or label_replace(covey_health_sick_network > 0, "cause", "network", "", "")
+          or label_replace(covey_health_sick_cpu > 0, "cause", "cpu", "", "")
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is much slower than its peers because of its {{ $labels.cause }}"
+          action: >-
+            Other replicas lead its partitions meanwhile, but the cluster may not tolerate another failure. Check that
+            resource on the machine, or replace the node.
+          runbook: docs/how-to/troubleshoot.md#a-node-is-sick
+
       - alert: CoveyClockWrong
         expr: covey_clock_members_off > 0
         for: 5m

@@ -89,10 +89,13 @@ std::vector<peer_host> host_monitor::tick(const std::vector<link_state>& links,
   ++ticks_;
   links_.resize(links.size());
   uint32_t longest_ms = 0;
+  unfit_.clear();
   for (size_t m = 0; m < links.size(); ++m) {
     if (links[m].transfer_progress != links_[m].state.transfer_progress)
       links_[m].transfers_until = ticks_ + settings_.timeout_ticks();
     links_[m].state = links[m];
+    if (links[m].as_leader != fitness::fit)
+      unfit_.emplace_back(static_cast<member_index>(m), links[m].as_leader);
     if (links[m].is_down)
       links_[m].transfers_until = 0;
     else

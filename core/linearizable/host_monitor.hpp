@@ -22,12 +22,14 @@ inline bool operator<(const peer_host& x, const peer_host& y) {
          < std::tie(y.member, y.share.workers, y.share.worker);
 }
 
-/// What a node's link has measured of a peer.
+/// What a node's link has measured of a peer. The node's own entry has only the
+/// fitness.
 struct link_state {
   uint32_t round_trip_ms = 0;
   /// Changes whenever a large transfer to or from the peer advances.
   uint32_t transfer_progress = 0;
   bool is_down = false;
+  fitness as_leader = fitness::fit;
 };
 
 /// Idle groups have no timers. Instead, hosts that share any group exchange one
@@ -79,6 +81,10 @@ public:
   bool is_connected(member_index peer) const {
     return peer >= links_.size() || !links_[peer].state.is_down;
   }
+  /// The members that are not fit, as of the last tick.
+  const std::vector<std::pair<member_index, fitness>>& unfit() const {
+    return unfit_;
+  }
   /// To the most distant connected member.
   uint32_t round_trip_ms() const {
     return settings_.round_trip_ms;
@@ -109,6 +115,7 @@ private:
   uint64_t stalls_until_ = 0;
   std::map<peer_host, contact> heard_;
   std::vector<link> links_;
+  std::vector<std::pair<member_index, fitness>> unfit_;
 };
 
 } // namespace covey::core

@@ -2,9 +2,12 @@
 
 #pragma once
 
+#include "covey/core/base/fitness.hpp"
 #include "covey/core/base/planted.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/raft/message.hpp"
+
+#include <map>
 
 namespace covey::core::raft {
 
@@ -30,6 +33,7 @@ enum class planted_bug : uint8_t {
   snapshot_after_noop,
   late_snapshot,
   reuse_stale_term,
+  ignore_fitness,
   // Execution (core/linearizable).
   keep_overlay,
   read_uncommitted,
@@ -104,6 +108,9 @@ struct options {
 /// function excuses no peer.
 using silence_excuse = std::function<bool(voter_id)>;
 
+/// The voters that are not fit. The groups of a host share one.
+using unfit_voters = std::map<voter_id, fitness>;
+
 struct group_state {
   voter_id self = 0;
   options settings;
@@ -118,7 +125,15 @@ struct group_state {
   bool draining = false;
   /// Messages that need not wait for a flush.
   std::vector<message> outbox;
+  /// Null: all are fit.
+  std::shared_ptr<const unfit_voters> unfit{};
 
+  fitness fitness_of(voter_id id) const {
+    if (!unfit)
+      return fitness::fit;
+    auto i = unfit->find(id);
+    return i != unfit->end() ? i->second : fitness::fit;
+  }
   uint64_t era() const {
     return entries.config().era;
   }

@@ -248,6 +248,9 @@ departure leader::why_leave() const {
     return departure::forced;
   if (!has_room(group_.self) && quorum_has_room())
     return departure::full_disk;
+  if (group_.fitness_of(group_.self) == fitness::sick
+      && !is_planted(group_.settings.planted, planted_bug::ignore_fitness))
+    return departure::sick;
   return departure::none;
 }
 

@@ -10,6 +10,24 @@ namespace {
 /// Bounds the deletes of one transaction.
 constexpr uint64_t max_trimmed_entries = 1024;
 
+bool needs_recovery(const group_state& group, const follower& copy) {
+  const auto& wanted = group.wanted;
+  return wanted.recovery_era > group.era()
+         && (!copy.missing() || wanted.includes(group.self))
+         && !group.entries.config().has_quorum([&](voter_id id) {
+              return contains(wanted.survivors, id);
+            });
+}
+
+/// A replica campaigns even outside its own configuration, because a learner
+/// with the newest log could otherwise block every election.
+bool may_campaign(const group_state& group, const follower& copy) {
+  if (is_planted(group.settings.planted, planted_bug::only_voters_campaign)
+      && !group.entries.config().has_voter(group.self))
+    return false;
+  return !group.draining && (!copy.missing() || needs_recovery(group, copy));
+}
+
 } // namespace
 
 void write_state(byte_writer& out, const stored_state& x) {
@@ -63,6 +81,9 @@ void node::restart_timer(uint32_t min_ticks) {
   random_ = hash64({}, random_ + 1);
   auto spread = group_.settings.timeout_ticks() / 2 + 1;
   ticks_left_ = min_ticks + static_cast<uint32_t>(random_ % spread);
+  // Fit replicas campaign first.
+  if (group_.fitness_of(group_.self) != fitness::fit)
+    ticks_left_ += spread;
   asleep_ = false;
 }
 
@@ -75,7 +96,7 @@ void node::set_target(target wanted) {
   } else if (leader_id_ == 0 && group_.term == 0 && !voters.empty()) {
     // A new group starts with its preferred leader.
     restart_timer(group_.settings.heartbeat_ticks * 2);
-    if (voters.front() == group_.self && may_campaign())
+    if (voters.front() == group_.self && may_campaign(group_, follower_))
       start_campaign(true);
   }
 }
@@ -103,7 +124,7 @@ bool node::is_asleep() const {
   if (leader_)
     return leader_->is_asleep();
   return asleep_
-         || (leader_id_ == 0 && !may_campaign()
+         || (leader_id_ == 0 && !may_campaign(group_, follower_)
              && !follower_.is_receiving_snapshot());
 }
 
@@ -118,6 +139,11 @@ void node::peer_lost(voter_id peer) {
 }
 
 void node::resign() {
+  if (leader_ && !leader_->has_handed_over()
+      && group_.entries.config().has_quorum([this](voter_id id) {
+           return id != group_.self;
+         }))
+    ++lost_leaderships_;
   leader_.reset();
   campaign_.reset();
   leader_id_ = 0;
@@ -139,24 +165,6 @@ void node::enter_term(uint64_t term) {
   follower_.begin_term();
 }
 
-bool node::needs_recovery() const {
-  const auto& wanted = group_.wanted;
-  return wanted.recovery_era > group_.era()
-         && (!follower_.missing() || wanted.includes(group_.self))
-         && !group_.entries.config().has_quorum([&](voter_id id) {
-              return contains(wanted.survivors, id);
-            });
-}
-
-/// A replica campaigns even outside its own configuration, because a learner
-/// with the newest log could otherwise block every election.
-bool node::may_campaign() const {
-  if (is_planted(group_.settings.planted, planted_bug::only_voters_campaign)
-      && !group_.entries.config().has_voter(group_.self))
-    return false;
-  return !group_.draining && (!follower_.missing() || needs_recovery());
-}
-
 void node::tick(uint32_t round_trip_ms, const silence_excuse& excuses) {
   group_.settings.round_trip_ms = round_trip_ms;
   if (leader_) {
@@ -171,13 +179,13 @@ void node::tick(uint32_t round_trip_ms, const silence_excuse& excuses) {
     restart_timer(group_.settings.timeout_ticks() / 2);
     if (!group_.wanted.includes(group_.self))
       follower_.abandon_snapshot();
-    if (may_campaign())
+    if (may_campaign(group_, follower_))
       start_campaign(true);
   }
 }
 
 void node::start_campaign(bool pre_vote) {
-  auto recovery = needs_recovery();
+  auto recovery = needs_recovery(group_, follower_);
   if (!pre_vote) {
     enter_term(group_.term + 1);
     restart_timer(group_.settings.timeout_ticks());
@@ -247,7 +255,7 @@ void node::on_vote_reply(voter_id from, const vote_reply& x) {
     return campaign_->votes.count(id) != 0;
   };
   const auto& survivors = group_.wanted.survivors;
-  auto wins = x.recovery ? needs_recovery()
+  auto wins = x.recovery ? needs_recovery(group_, follower_)
                              && std::all_of(survivors.begin(), survivors.end(),
                                             has_voted)
                          : group_.entries.config().has_quorum(has_voted);
@@ -280,7 +288,7 @@ void node::on_leader_message(message& x) {
     return;
   }
   if (std::holds_alternative<handover>(x.body)) {
-    if (may_campaign())
+    if (may_campaign(group_, follower_))
       start_campaign(false);
     return;
   }

@@ -64,6 +64,10 @@ public:
     group_.settings.retained_bytes = bytes;
   }
   void set_disk(disk_state x);
+  void set_unfit(std::shared_ptr<const unfit_voters> x) {
+    group_.unfit = std::move(x);
+    wake();
+  }
   /// Hands over leadership and stops campaigning.
   void drain();
   void receive(message x);
@@ -104,6 +108,11 @@ public:
   uint64_t elections() const {
     return elections_;
   }
+  /// How often it has stopped leading without a handover, although the other
+  /// voters are a quorum.
+  uint64_t lost_leaderships() const {
+    return lost_leaderships_;
+  }
 
 private:
   struct campaign {
@@ -121,8 +130,6 @@ private:
   void enter_term(uint64_t term);
   void resign();
   void restart_timer(uint32_t min_ticks);
-  bool needs_recovery() const;
-  bool may_campaign() const;
   void start_campaign(bool pre_vote);
   void on_vote_request(const message& from, const vote_request& x);
   void on_vote_reply(voter_id from, const vote_reply& x);
@@ -141,6 +148,7 @@ private:
   uint32_t ticks_left_ = 0;
   uint64_t random_;
   uint64_t elections_ = 0;
+  uint64_t lost_leaderships_ = 0;
   /// Votes and vote requests, which may leave only after the next flush.
   std::vector<message> held_;
   bool vote_changed_ = false;

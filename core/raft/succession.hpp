@@ -13,6 +13,7 @@ namespace covey::core::raft {
 enum class departure : uint8_t {
   /// The leader hands over only to a replica that the epoch prefers.
   none,
+  sick,
   full_disk,
   /// The node is shutting down, or the leader is no longer a voter.
   forced,

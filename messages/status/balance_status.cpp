@@ -53,6 +53,7 @@ core::balance_input balance_input_of(const cluster_survey& survey,
     auto& x = result.members[m->second];
     x.is_down = health == core::health::down;
     x.is_full = row.disk_full();
+    x.is_fit = row.sickness() == 0 && !row.on_probation();
     x.disk_used = row.disk_used();
     x.disk_free = row.disk_free();
     if (report == survey.reports.end())

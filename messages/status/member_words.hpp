@@ -19,6 +19,12 @@ inline const char* health_of(const wire::MemberStatus& m) {
   }
 }
 
+/// "disk", "network" or "cpu" if the member is sick, and otherwise nothing.
+inline std::string sickness_of(const wire::MemberStatus& m) {
+  auto cause = core::sickness_of(m.sickness());
+  return cause == core::sickness::cpu ? "cpu" : core::resource_of(cause);
+}
+
 /// What the epoch says of it.
 inline const char* membership_of(const wire::MemberStatus& m) {
   switch (static_cast<core::member_state>(m.state())) {

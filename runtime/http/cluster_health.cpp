@@ -38,6 +38,9 @@ struct member_facts {
   bool is_down() const {
     return row.health() == static_cast<uint32_t>(core::health::down);
   }
+  core::sickness sickness() const {
+    return core::sickness_of(row.sickness());
+  }
   bool has_reported() const {
     return !own.node().empty();
   }
@@ -115,6 +118,27 @@ constexpr member_rule member_rules[] = {
    "troubleshoot.md#requests-are-slow",
    [](const member_facts& m) {
      return m.row.stalled();
+   }},
+  {severity::warning, "Sick because of a slow disk",
+   "Other replicas lead its partitions meanwhile. Check the disk's load, "
+   "limits and errors.",
+   "troubleshoot.md#a-node-is-sick",
+   [](const member_facts& m) {
+     return m.sickness() == core::sickness::disk && !m.row.stalled();
+   }},
+  {severity::warning, "Sick because of a slow network",
+   "Other replicas lead its partitions meanwhile. Check the machine's network "
+   "for congestion and packet loss.",
+   "troubleshoot.md#a-node-is-sick",
+   [](const member_facts& m) {
+     return m.sickness() == core::sickness::network;
+   }},
+  {severity::warning, "Sick because of a lack of CPU time",
+   "Other replicas lead its partitions meanwhile. Check the machine's CPU "
+   "quota, its other processes and swapping.",
+   "troubleshoot.md#a-node-is-sick",
+   [](const member_facts& m) {
+     return m.sickness() == core::sickness::cpu;
    }},
   {severity::warning, "Clock is wrong",
    "Fix time synchronization on the machine. Deleted and expired records are "

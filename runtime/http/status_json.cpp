@@ -132,6 +132,8 @@ json member_json(const wire::MemberStatus& m) {
           {"membership", membership_of(m)},
           {"since_us", m.since_us()},
           {"stalled", m.stalled()},
+          {"sickness", sickness_of(m)},
+          {"on_probation", m.on_probation()},
           {"disk_full", m.disk_full()},
           {"catching_up", m.catching_up()},
           {"clock_ahead_us", m.clock_ahead_us()},

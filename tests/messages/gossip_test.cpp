@@ -25,6 +25,7 @@ core::member_row full_row() {
   row.catching_up = true;
   row.carriers_ms = 16;
   row.moving.settled = 17;
+  row.condition = {true, {18, 19, 20}, {core::sickness::network, true, true}};
   row.accuses = {{{8, 9}, 10, 11}};
   return row;
 }
@@ -47,6 +48,11 @@ CAF_TEST(everything that members tell each other travels) {
   CAF_CHECK(row.catching_up);
   CAF_CHECK_EQUAL(row.carriers_ms, 16u);
   CAF_CHECK_EQUAL(row.moving.settled, 17u);
+  CAF_CHECK(row.condition.is_known);
+  CAF_CHECK_EQUAL(row.condition.delays.disk_ms, 18u);
+  CAF_CHECK_EQUAL(row.condition.delays.network_ms, 19u);
+  CAF_CHECK_EQUAL(row.condition.delays.cpu_ms, 20u);
+  CAF_CHECK(row.condition.verdict == full_row().condition.verdict);
   CAF_CHECK(row.accuses == full_row().accuses);
   CAF_CHECK(out->digests[0].id == (core::uuid{12, 13}));
   CAF_CHECK_EQUAL(out->digests[0].run, 14u);

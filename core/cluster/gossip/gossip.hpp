@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/base/uuid.hpp"
+#include "covey/core/cluster/gossip/member_condition.hpp"
 
 #include <cstdint>
 #include <string>
@@ -117,6 +118,7 @@ struct member_row {
   std::string redis_host{};
   /// It reads short digests and deltas. Older nodes drop this too.
   bool reads_deltas = false;
+  member_condition condition{};
 };
 
 /// Which version of a row the sender has.
@@ -144,6 +146,7 @@ struct row_delta {
   uint64_t carriers_ms = 0;
   uint64_t written = 0;
   told_load told;
+  member_condition condition{};
 };
 
 /// Rows for the receiver to merge, and digests for it to compare: it answers

@@ -39,6 +39,8 @@ struct member_liveness {
   move_state moving;
   /// Version and commit; empty if unknown.
   std::string build{};
+  /// The last one that is known of this boot generation.
+  member_verdict verdict{};
 };
 
 /// By member index. A member beyond the end counts as up.
@@ -52,6 +54,9 @@ struct liveness_view {
   }
   bool stalled(member_index m) const {
     return m < members.size() && members[m].stalled;
+  }
+  bool is_sick(member_index m) const {
+    return m < members.size() && members[m].verdict.sick != sickness::none;
   }
   bool disk_full(member_index m) const {
     return m < members.size() && members[m].disk_full;

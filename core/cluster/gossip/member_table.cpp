@@ -85,7 +85,8 @@ member_table::outcome member_table::merge(const member_row& in,
     = in.accuses != row.accuses || (in.run != row.run && row.run != 0);
   if (urgent || in.run != row.run || in.catching_up != row.catching_up
       || is_news(row.moving, in.moving) || in.host != row.host
-      || in.port != row.port)
+      || in.port != row.port
+      || !(in.condition.verdict == row.condition.verdict))
     news_.note(*m, urgent, size());
   store(*m, in);
   renewed_ms_[*m] = now_ms;

@@ -90,7 +90,8 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   auto news = accuses != old.accuses || own.catching_up != old.catching_up
               || own.disk_full != old.disk_full || own.host != old.host
               || own.port != old.port || own.build != old.build
-              || is_news(old.moving, own.moving);
+              || is_news(old.moving, own.moving)
+              || is_news(old.condition, own.condition);
   if (!news && heartbeat == old.heartbeat)
     return;
   auto row = old;
@@ -106,6 +107,7 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   row.moving = own.moving;
   row.carriers_ms = own.carriers_ms;
   row.told = own.told;
+  row.condition = own.condition;
   row.redis_port = own.redis_port;
   row.redis_host = own.redis_host;
   row.build = own.build;
@@ -251,7 +253,10 @@ member_liveness membership::judge(member_index m,
   out.run = table_.life_of(m).run;
   out.since_us = before.since_us;
   if (row.run == out.run) {
-    out.stalled = row.unflushed_ms > config_.stalled_ms;
+    out.verdict = !row.condition.is_known && before.run == out.run
+                    ? before.verdict
+                    : row.condition.verdict;
+    out.stalled = row.unflushed_ms > config_.stalled_ms || out.verdict.is_hung;
     out.catching_up = row.catching_up;
     out.moving = row.moving;
     out.token_format = row.token_format;
@@ -326,7 +331,7 @@ bool membership::refresh_member(member_index m, uint64_t now_ms,
       || now.token_format != old.token_format
       || now.epoch_format != old.epoch_format || now.disk_full != old.disk_full
       || now.build != old.build || is_news(old.moving, now.moving)
-      || now.accusers != old.accusers;
+      || now.accusers != old.accusers || !(now.verdict == old.verdict);
   old = std::move(now);
   return changed;
 }

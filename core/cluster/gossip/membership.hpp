@@ -42,6 +42,7 @@ struct own_state {
   uint16_t port = 0;
   std::string build{};
   std::string redis_host{};
+  member_condition condition{};
 };
 
 /// What has happened so far, for people.

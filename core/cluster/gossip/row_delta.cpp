@@ -14,7 +14,7 @@ uint32_t fingerprint(const member_row& row) {
                                 catching_up, moving, carriers_ms, written,
                                 token_format, epoch_format, disk_full, told,
                                 redis_port, host, port, accuses, build,
-                                redis_host, reads_deltas]
+                                redis_host, reads_deltas, condition]
     = row;
   const auto& [adopted, copied, slots, slots_done, copied_bytes, set_mb_per_s,
                settled, configured]
@@ -39,7 +39,7 @@ uint32_t fingerprint(const member_row& row) {
 
 row_delta delta_of(const member_row& row, const short_digest& digest) {
   return {digest,          row.heartbeat, row.unflushed_ms, row.load,
-          row.carriers_ms, row.written,   row.told};
+          row.carriers_ms, row.written,   row.told,         row.condition};
 }
 
 void apply_delta(const row_delta& delta, member_row& row) {
@@ -50,6 +50,7 @@ void apply_delta(const row_delta& delta, member_row& row) {
   row.carriers_ms = delta.carriers_ms;
   row.written = delta.written;
   row.told = delta.told;
+  row.condition = delta.condition;
 }
 
 } // namespace covey::core

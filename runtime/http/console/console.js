@@ -94,9 +94,10 @@ function member_state(m) {
   if (m.health === "down") return {text: "down", style: "critical"};
   if (!is_up(m) || m.report === "none") faults.push("not responding");
   if (m.disk_full) faults.push("disk full");
+  if (m.sickness) faults.push(`sick (${m.sickness})`);
   if (m.stalled) faults.push("disk stalled");
   if (m.clock_off) faults.push(`clock ${seconds(Math.abs(m.clock_ahead_us) / 1e6)} ${m.clock_ahead_us > 0 ? "ahead" : "behind"}`);
-  const phases = [m.membership !== "member" && m.membership, m.catching_up && "catching up"].filter(Boolean);
+  const phases = [m.membership !== "member" && m.membership, m.catching_up && "catching up", m.on_probation && "on probation"].filter(Boolean);
   return {
     text: [...faults, ...phases].join(", ") || "up",
     style: m.disk_full ? "critical" : faults.length ? "warning" : phases.length ? "notice" : "good",

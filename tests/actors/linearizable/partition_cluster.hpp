@@ -70,6 +70,8 @@ public:
     int side = 0;
     bool disk_full = false;
     bool is_sync_stalled = false;
+    /// All nodes know it at once.
+    core::fitness fitness = core::fitness::fit;
     bool hears_epochs = true;
     bool rows_are_cached = true;
     /// The chance that a job runs in a step, in percent.
@@ -341,6 +343,7 @@ private:
   core::link_state link_state(index self, index peer) {
     auto result = network.state(self, peer);
     result.is_down = !is_up(peer);
+    result.as_leader = nodes[peer].fitness;
     return result;
   }
   uint32_t longest_round_trip_ms(index self) {

@@ -333,6 +333,64 @@ CAF_TEST(leaders move down the list of data centres and return ) {
   CAF_CHECK(x.leading_data_centres() == names{"east"});
 }
 
+CAF_TEST(a sick leader hands over and leads again only once it is fit) {
+  using core::raft::planted_bug;
+  for (auto bug : {planted_bug::none, planted_bug::ignore_fitness}) {
+    cluster x{led_from_the_east(1), {round_trip_ms / 2}, bug};
+    auto term = x.leader_reports()[0].term;
+    auto& node = x.nodes[x.leader_of("k").value()];
+    node.rows_are_cached = x.is_prompt = false;
+    node.helper_speed = 0;
+    node.fitness = core::fitness::sick;
+    auto is_served = x.call(4, {"incr", "k"}).reply.has_value();
+    CAF_CHECK_EQUAL(is_served, bug == planted_bug::none);
+    if (!is_served)
+      continue;
+    node.helper_speed = 100;
+    node.fitness = core::fitness::on_probation;
+    x.run(30'000);
+    CAF_CHECK_EQUAL(x.leader_reports()[0].term, term + 1);
+    node.fitness = core::fitness::fit;
+    x.run(6000);
+    CAF_CHECK(x.is_as_placed());
+  }
+}
+
+CAF_TEST(nothing moves while all are sick unless the leader stops) {
+  cluster x{led_from_the_east(1)};
+  auto leader = x.leader_of("k").value();
+  auto term = x.leader_reports()[0].term;
+  for (auto& node : x.nodes)
+    node.fitness = core::fitness::sick;
+  x.run(20'000);
+  CAF_CHECK_EQUAL(x.leader_reports()[0].term, term);
+  x.worker_of(leader, "k").host->replicas()->drain();
+  x.run(2000);
+  CAF_CHECK_NOT_EQUAL(x.leader_of("k").value(), leader);
+}
+
+CAF_TEST(only a leadership that was not handed over counts as lost) {
+  cluster x{led_from_the_east(1)};
+  auto first = x.leader_of("k").value();
+  auto activity_of = [&x](node_index i) {
+    return x.worker_of(i, "k").host->replicas()->take_activity();
+  };
+  activity_of(first);
+  x.nodes[first].side = 1;
+  x.run(5000);
+  auto cut_off = activity_of(first);
+  CAF_CHECK_EQUAL(cut_off.lost_leaderships, 1U);
+  CAF_CHECK(cut_off.is_isolated);
+  auto second = x.leader_of("k").value();
+  activity_of(second);
+  x.nodes[first].side = 0;
+  x.run(10'000);
+  CAF_REQUIRE(x.is_as_placed());
+  auto deputy = activity_of(second);
+  CAF_CHECK_EQUAL(deputy.lost_leaderships, 0U);
+  CAF_CHECK(!deputy.is_isolated);
+}
+
 CAF_TEST(two data centres carry on within five seconds without the third) {
   cluster x{led_from_the_east(1)};
   test::cluster_faults faults{x, core::raft::planted_bug::none};

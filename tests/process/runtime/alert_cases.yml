@@ -160,6 +160,21 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="CoveyPortFails",instance="missing"}', value: 1}]
 
+  - name: a sick node is reported with the cause until it recovers
+    interval: 1m
+    input_series:
+      - {series: 'covey_health_sick_disk{instance="hung"}', values: 1x3}
+      - {series: 'covey_health_sick_network{instance="far"}', values: 1x3}
+      - {series: 'covey_health_sick_cpu{instance="starved"}', values: 1x3}
+      - {series: 'covey_health_sick_disk{instance="recovered"}', values: 1 1 0 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance, cause) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CoveyNodeSick",instance="hung",cause="disk"}', value: 1}
+          - {labels: '{alertname="CoveyNodeSick",instance="far",cause="network"}', value: 1}
+          - {labels: '{alertname="CoveyNodeSick",instance="starved",cause="cpu"}', value: 1}
+
   - name: a conversion that stays blocked is reported
     interval: 1m
     input_series:
