@@ -312,6 +312,7 @@ bool leader::tick(const silence_excuse& excuses) {
     preferred_ticks_ = 0;
     handover_ticks_ = settings.election_ticks;
   }
+  handover_sent_ = handover_sent_ && handover_ticks_ != 0;
   if (ticks_ % std::max(settings.timeout_ticks() / 2, 1U) == 0)
     earlier_last_index_
       = std::exchange(recent_last_index_, group_.entries.last_index());

@@ -315,8 +315,16 @@ void node::receive(message x) {
       leader_->on_campaign(x.from);
     return;
   }
-  if (x.term > group_.term && (request == nullptr || !request->pre_vote))
+  if (x.term > group_.term && (request == nullptr || !request->pre_vote)) {
+    auto has_lost_leader = leader_id_ == 0 && group_.term != 0;
     enter_term(x.term);
+    // The old leader may sleep out of the candidate's reach, and take this
+    // node's heartbeats as proof that it still has a majority.
+    if (request != nullptr && has_lost_leader)
+      for (auto id : group_.entries.config().voters)
+        if (id != group_.self && id != x.from)
+          group_.send(id, vote_reply{});
+  }
   if (request != nullptr) {
     on_vote_request(x, *request);
   } else if (const auto* vote = std::get_if<vote_reply>(&x.body)) {

@@ -303,6 +303,25 @@ CAF_TEST(the limit holds while a deposed leader excuses the silence of others) {
   }
 }
 
+CAF_TEST(a sleeping leader learns of a successor that it cannot reach) {
+  // Which of the followers wins depends on the length of the pause.
+  for (uint64_t pause_ms = 600; pause_ms <= 1000; pause_ms += 50) {
+    auto shape = led_from_the_east(1);
+    shape.stale_reads_ms = 1000;
+    cluster x{shape, {5}};
+    x.call(0, {"set", "k", "old"});
+    auto leader = x.leader_of("k").value();
+    x.run(2000);
+    x.broken_lines = {{leader, 2}, {leader, 3}};
+    x.run(3000);
+    x.nodes[leader].paused_until_ms = x.now_ms + pause_ms;
+    x.run(3000);
+    CAF_REQUIRE(x.call(4, {"set", "k", "new"}).reply.has_value());
+    x.run(1100);
+    CAF_CHECK_NOT_EQUAL(x.stale_get(leader), "old");
+  }
+}
+
 CAF_TEST(a follower learns of a commit together with its client) {
   cluster x{led_from_the_east(1)};
   x.step_ms = 1;
