@@ -16,6 +16,9 @@ constexpr uint64_t long_operation_memory_us = 1'000'000;
 /// Writes that run about as long as a sync gain more from running beside it
 /// than from sharing a commit.
 constexpr uint64_t slow_run_us = 500;
+/// A helper starts no batch after this time, so that a long queue does not make
+/// its job look like a slow disk.
+constexpr uint64_t helper_turn_us = 50'000;
 
 // Storing, sending and applying a larger entry may stall a host for longer than
 // the election timeout, so the replicas are told first.
@@ -144,9 +147,10 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
   *phase_ = phase::lent;
-  x.end_us = UINT64_MAX;
   auto run
-    = [work = work_, x = std::move(x)](storage::session& session) mutable {
+    = [work = work_, x = std::move(x), is_long,
+       now_us = host_.execution.now_us](storage::session& session) mutable {
+        x.end_us = is_long ? UINT64_MAX : now_us() + helper_turn_us;
         work->run(session, std::move(x));
       };
   host_.jobs.add(

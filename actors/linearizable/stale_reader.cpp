@@ -84,7 +84,9 @@ void stale_reader::execute(core::execution_context context,
   }
   budget.long_operations -= is_long ? 1 : 0;
   work_->is_lent = true;
-  x.end_us = UINT64_MAX;
+  // As for a leader, a long queue must not look like a slow disk.
+  constexpr uint64_t turn_us = 50'000;
+  x.end_us = is_long ? UINT64_MAX : host_.execution.now_us() + turn_us;
   auto run = [lent = work_, x = std::move(x),
               horizon](storage::session& session) mutable {
     lent->run(session, std::move(x), horizon);

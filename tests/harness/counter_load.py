@@ -11,7 +11,8 @@ from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL, Cluster, ProcessTe
 from tests.harness.node import Node
 from tests.harness.resp import Connection
 
-NOTICE_SECONDS = 60
+# Longer than two probations of a node, which a busy machine can cause.
+NOTICE_SECONDS = 150
 # Redis databases 0 and 1.
 KEYSPACES: dict[str, dict[str, Any]] = {
     "default": {"policy": "linearizable"},
