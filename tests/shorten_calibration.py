@@ -28,6 +28,11 @@ def main() -> None:
     if code.count(original) == 1:
         folder.mkdir(parents=True, exist_ok=True)
         copy.write_bytes(code.replace(original, end_of_loop(1_000_000)))
+        # covey looks for the compressors in the folder of the library that it has loaded.
+        for compressor in library.parent.glob("libwiredtiger_*.so"):
+            link = folder / compressor.name
+            link.unlink(missing_ok=True)
+            link.symlink_to(compressor)
 
 
 if __name__ == "__main__":
