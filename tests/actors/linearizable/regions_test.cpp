@@ -107,6 +107,10 @@ struct cluster : test::partition_cluster {
       step();
     return std::move(*result);
   }
+  /// Of the first partition.
+  uint64_t term() {
+    return leader_reports()[0].term;
+  }
   /// "failed" if there is no reply.
   std::string stale_get(node_index via) {
     auto reply = call(via, {"get", "k"}, true).reply;
@@ -356,7 +360,7 @@ CAF_TEST(a sick leader hands over and leads again only once it is fit) {
   using core::raft::planted_bug;
   for (auto bug : {planted_bug::none, planted_bug::ignore_fitness}) {
     cluster x{led_from_the_east(1), {round_trip_ms / 2}, bug};
-    auto term = x.leader_reports()[0].term;
+    auto term = x.term();
     auto& node = x.nodes[x.leader_of("k").value()];
     node.rows_are_cached = x.is_prompt = false;
     node.helper_speed = 0;
@@ -368,7 +372,7 @@ CAF_TEST(a sick leader hands over and leads again only once it is fit) {
     node.helper_speed = 100;
     node.fitness = core::fitness::on_probation;
     x.run(30'000);
-    CAF_CHECK_EQUAL(x.leader_reports()[0].term, term + 1);
+    CAF_CHECK_EQUAL(x.term(), term + 1);
     node.fitness = core::fitness::fit;
     x.run(6000);
     CAF_CHECK(x.is_as_placed());
@@ -378,14 +382,14 @@ CAF_TEST(a sick leader hands over and leads again only once it is fit) {
 CAF_TEST(nothing moves while all are sick unless the leader stops) {
   cluster x{led_from_the_east(1)};
   auto leader = x.leader_of("k").value();
-  auto term = x.leader_reports()[0].term;
+  auto term = x.term();
   for (auto& node : x.nodes)
     node.fitness = core::fitness::sick;
   x.run(20'000);
-  CAF_CHECK_EQUAL(x.leader_reports()[0].term, term);
+  CAF_CHECK_EQUAL(x.term(), term);
   x.worker_of(leader, "k").host->replicas()->drain();
   x.run(2000);
-  CAF_CHECK_NOT_EQUAL(x.leader_of("k").value(), leader);
+  CAF_CHECK(x.leader_of("k").value() != leader);
 }
 
 CAF_TEST(only a leadership that was not handed over counts as lost) {
@@ -429,7 +433,7 @@ CAF_TEST(two data centres carry on within five seconds without the third) {
 CAF_TEST(requests are relayed while the line to the leader is broken) {
   cluster x{led_from_the_east(1)};
   auto leader = x.leader_of("k").value();
-  auto term = x.leader_reports()[0].term;
+  auto term = x.term();
   size_t relayed = 0;
   x.on_frame = [&relayed](const core::host_frame& frame) {
     for (const auto& batch : frame.batches)
@@ -439,10 +443,10 @@ CAF_TEST(requests are relayed while the line to the leader is broken) {
   // One of these nodes has a replica, and the other has none.
   auto write_in_the_west = [&] {
     for (node_index via : {2, 3}) {
-      CAF_CHECK_EQUAL(x.call(via, {"incr", "k"}).reply.value().number,
-                      ++writes);
-      CAF_CHECK_EQUAL(x.call(via, {"get", "k"}).reply.value().text,
-                      std::to_string(writes));
+      auto written = x.call(via, {"incr", "k"}).reply.value();
+      CAF_CHECK_EQUAL(written.number, ++writes);
+      auto read = x.call(via, {"get", "k"}).reply.value();
+      CAF_CHECK_EQUAL(read.text, std::to_string(writes));
     }
   };
   write_in_the_west();
@@ -452,7 +456,7 @@ CAF_TEST(requests are relayed while the line to the leader is broken) {
     write_in_the_west();
   }
   CAF_CHECK_GREATER(relayed, 0U);
-  CAF_CHECK_EQUAL(x.leader_reports()[0].term, term);
+  CAF_CHECK_EQUAL(x.term(), term);
   x.broken_lines.clear();
   x.run(2000);
   relayed = 0;
