@@ -15,8 +15,10 @@ from deployment import PASSWORD, WAIT_SECONDS, Deployment
 # The lowest severity of a finding in the console.
 NOTICE = 0
 
+LONGEST_PROBATION_SECONDS = 480
 
-def eventually(check: Callable[[], None]) -> None:
+
+def eventually(check: Callable[[], None], seconds: float = WAIT_SECONDS) -> None:
     """Repeats a check until it passes, and otherwise fails with its last error."""
     errors: list[Exception] = []
 
@@ -29,7 +31,7 @@ def eventually(check: Callable[[], None]) -> None:
         return True
 
     try:
-        wait_until(passes, WAIT_SECONDS, "the check passes")
+        wait_until(passes, seconds, "the check passes")
     except AssertionError:
         raise AssertionError(f"after {WAIT_SECONDS} s: {errors[0]}") from errors[0]
 
@@ -112,7 +114,8 @@ class Monitoring:
             for node in self.cluster:
                 assert not (shown := problems(node)), f"{node.name} shows {shown}"
 
-        eventually(check)
+        # Leaders return to the preferred data centre only after its node's probation.
+        eventually(check, WAIT_SECONDS + LONGEST_PROBATION_SECONDS)
 
     def wait_for_members(self) -> None:
         def check() -> None:
