@@ -20,6 +20,9 @@ from tests.harness.programs import COVEYD, ROOT, run_program
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
 RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068", "8519a4f5"]
+# Later releases compile many sources at once, but only in a release build. That saves more time
+# than optimizing costs.
+WITH_SMALL_UNITS = RELEASES[:4]
 LAST_VERSION = "0.5.0"
 PROGRAMS = "coveyd", "covey"
 
@@ -54,7 +57,7 @@ def extract(commit: str, source: Path) -> None:
 
 
 def build(commit: str) -> Path:
-    """Unoptimized, because compiling takes far longer than the test."""
+    """Uses the settings that compile fastest, because that takes far longer than the test."""
     folder = CACHE / commit
     if folder.exists():
         return folder
@@ -63,6 +66,8 @@ def build(commit: str) -> Path:
         source = Path(temporary)
         extract(commit, source)
         options = ["-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0 -w", "-DBUILD_TESTING=OFF"]
+        if commit not in WITH_SMALL_UNITS:
+            options = ["-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_CXX_FLAGS=-w", "-DBUILD_TESTING=OFF"]
         options += [f"-DCMAKE_RUNTIME_OUTPUT_DIRECTORY={source}/bin", "-DCMAKE_EXE_LINKER_FLAGS=-s"]
         subprocess.run(["cmake", "-GNinja", "-Bbuild", *options], cwd=source, check=True)
         jobs = f"-j{len(os.sched_getaffinity(0))}"
