@@ -93,12 +93,13 @@ if(COVEY_SANITIZE)
                       -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${COVEY_SANITIZE})
 endif()
-# For unoptimized templates, in which these checks would lengthen almost every function. ASan
-# still finds a bad pointer where it is used.
+# These checks would lengthen almost every function, so only the fuzzers have them. ASan still finds
+# a bad pointer where it is used. Unoptimized templates also leave out the check of scopes.
 set(light_checks)
 if(COVEY_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID MATCHES Clang AND NOT COVEY_FUZZ)
-  set(light_checks -fno-sanitize=alignment,function,nonnull-attribute,pointer-overflow,vptr
-      -fsanitize-address-use-after-return=never -fno-sanitize-address-use-after-scope)
+  add_compile_options(-fno-sanitize=alignment,function,nonnull-attribute,pointer-overflow,vptr
+                      -fsanitize-address-use-after-return=never)
+  set(light_checks -fno-sanitize-address-use-after-scope)
 endif()
 if(COVEY_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)

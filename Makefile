@@ -155,10 +155,12 @@ tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for 
 	@cmake --build --preset release --target covey_generated
 	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
 
+# CI starts this build early. The lock makes `make test-all` wait for that build.
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
-	@cmake --preset asan
-	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
+	@mkdir -p build/asan
+	@flock build/asan sh -c 'cmake --preset asan && \
+	  cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests'
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow

@@ -30,12 +30,19 @@ function(covey_test_unity target)
   endif()
 endfunction()
 
+# The linker keeps the first copy of each template. With the core first, that is the optimized copy
+# and not the one that an unoptimized test instantiated.
+function(covey_link_core_first target)
+  target_link_options(${target} PRIVATE $<TARGET_FILE:covey_core>)
+endfunction()
+
 # covey_test_program(<name> <optimization> <sources> <library>...)
 function(covey_test_program name optimization sources)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARGN} covey_options)
   target_compile_options(${name} PRIVATE ${optimization} ${light_checks})
   covey_test_unity(${name})
+  covey_link_core_first(${name})
   add_dependencies(covey_unit_tests ${name})
 endfunction()
 
@@ -152,6 +159,7 @@ target_link_libraries(covey_simulation PUBLIC covey_runtime covey_actors_planted
                       PRIVATE covey_options)
 add_executable(covey_simulate simulation/main.cpp)
 target_link_libraries(covey_simulate PRIVATE covey_simulation CLI11::CLI11 covey_options)
+covey_link_core_first(covey_simulate)
 if(NOT COVEY_SANITIZE)
   # As coveyd has it: a seventh of the time is malloc's.
   target_link_options(covey_simulate PRIVATE -Wl,--no-as-needed)

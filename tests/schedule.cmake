@@ -91,6 +91,12 @@ function(covey_default_test_slots)
     endif()
     set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77)
     covey_label_tier(${test})
+    if(COVEY_SANITIZE MATCHES address)
+      # Long allocation stacks and a large quarantine cost time in every test. To see the whole
+      # stack of an allocation, run the failing program without ctest.
+      set_property(TEST ${test} APPEND PROPERTY ENVIRONMENT_MODIFICATION
+        ASAN_OPTIONS=path_list_prepend:malloc_context_size=4:quarantine_size_mb=32)
+    endif()
   endforeach()
 endfunction()
 
