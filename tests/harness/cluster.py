@@ -181,7 +181,8 @@ class Cluster:
         return json.loads(asked.out) if asked.code == 0 else None
 
     def statistic(self, name, statistic):
-        return self.status(name)["statistics"][statistic]
+        status = wait_until(lambda: self.status(name), START_SECONDS, f"{name} reports its status")
+        return status["statistics"][statistic]
 
     def client_labels(self, name, agent):
         """The user, name, library and version of each client that begins with that agent."""
