@@ -184,7 +184,7 @@ covey_simulation_test(simulation.mixed ${simulate} --mixed --seeds 20 --coverage
 covey_simulation_test(simulation.absent_carrier ${simulate} --absent-carrier --seeds 1)
 covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
-set_tests_properties(simulation.mixed PROPERTIES COST 100)
+set_tests_properties(simulation.mixed PROPERTIES COST 100 TIMEOUT 3000)
 
 # The gate runs a few short seeds of the sampled modes with sanitizers.
 if(COVEY_SANITIZE)

@@ -22,13 +22,20 @@ void restored_replica::await_connections() {
     settling_time(cluster_));
 }
 
-sim_cluster::disk_copy restored_replica::take_copy(host n) {
+std::optional<sim_cluster::disk_copy> restored_replica::take_copy(host n) {
   cluster_.stop(n);
   for (; cluster_.is_up(n); cluster_.bury())
     net_.run_for(std::chrono::milliseconds{50});
   auto result = cluster_.copy_disk(n);
   cluster_.start(n);
-  await_connections();
+  net_.run_until(
+    [this, n] {
+      return cluster_.connected()
+             || cluster_.fate_of(n) != sim_cluster::fate::stays;
+    },
+    settling_time(cluster_));
+  if (cluster_.fate_of(n) != sim_cluster::fate::stays)
+    return std::nullopt;
   return result;
 }
 
@@ -44,11 +51,13 @@ restored_replica::remove_element(const std::string& mergeable_keyspace) {
   std::shuffle(nodes.begin(), nodes.end(), net_.random());
   auto [restored, holder, absent] = nodes;
   auto copy = take_copy(restored);
+  if (!copy)
+    return {};
   cluster_.crash(absent);
   auto added
     = caller_.call(make_command(ks.name, {"sadd", key, "element"}), restored);
   cluster_.crash(holder);
-  cluster_.restore(restored, copy, net_.chance(50));
+  cluster_.restore(restored, *copy, net_.chance(50));
   cluster_.start(absent);
   net_.run_for(restart_delay);
   auto removed = caller_.call(make_command(ks.name, {"srem", key, "element"}),
@@ -71,10 +80,12 @@ std::string restored_replica::repeat_boot_generation(
     return {};
   auto n = cluster_.pick_serving().value();
   auto copy = take_copy(n);
+  if (!copy)
+    return {};
   auto writes = 1 + net_.random()() % max_writes_per_start;
   for (size_t i = 0; i < writes; ++i)
     caller_.call(make_put(linearizable_keyspace, "rebooted", "first start"), n);
-  cluster_.restore(n, copy, true);
+  cluster_.restore(n, *copy, true);
   await_connections();
   net_.run_for(restart_delay);
   for (size_t i = 0; i < max_writes_per_start; ++i) {

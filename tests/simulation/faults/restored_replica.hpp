@@ -24,7 +24,10 @@ public:
 
 private:
   /// Stops the node cleanly, copies its disk, and starts it again.
-  sim_cluster::disk_copy take_copy(host n);
+  /// Nothing if the restart makes the node give up its disk. That can follow an
+  /// earlier restore under the same boot generation, because peers remember the
+  /// highest commit count of a generation.
+  std::optional<sim_cluster::disk_copy> take_copy(host n);
   void await_connections();
 
   sim_net& net_;
