@@ -102,11 +102,16 @@ void cache_failover::tick(const cache_view& view, uint64_t now_us) {
   auto health_of = [this](core::member_index m) {
     return static_cast<core::health>(node_->cluster.peers[m].health.load());
   };
+  auto is_slow = [&](core::member_index m) {
+    core::sickness cause = node_->cluster.peers[m].sickness;
+    return cause != core::sickness::none && cause != core::sickness::disk
+           && core::repels_clients(cause, view.cluster->spans_data_centres());
+  };
   auto is_supported = view.implies_failover
                       || all_support(core::feature::cache_failover, *node_);
-  auto change
-    = watch_.decide(current, {health_of, now_us >= view.ready_us, is_stopping_,
-                              cache_->settings().fails_over && is_supported});
+  auto change = watch_.decide(
+    current, {health_of, now_us >= view.ready_us, is_stopping_,
+              cache_->settings().fails_over && is_supported, is_slow});
   if (change && now_us >= next_proposal_us_)
     propose(std::move(*change));
   else if (!change && is_stopping_ && has_handed_over(current, now_us))

@@ -15,6 +15,18 @@ using core::member_index;
 
 constexpr size_t runs_a_member = 8;
 
+/// Leaves out the sick members, unless all are sick.
+std::vector<member_index> without_sick(const redis_host& host,
+                                       std::vector<member_index> members) {
+  auto is_sick = [&host](member_index m) {
+    return host.is_sick(m);
+  };
+  if (!std::all_of(members.begin(), members.end(), is_sick))
+    members.erase(std::remove_if(members.begin(), members.end(), is_sick),
+                  members.end());
+  return members;
+}
+
 /// As few runs as can be, since clients ask for them again and again: any home
 /// will do. Of those that a run could name it is the one with the fewest slots.
 /// With `local`, only replicas in this node's data centre are named.
@@ -34,7 +46,7 @@ std::vector<slot_run> runs_of(const redis_host& host,
     // Every node answers for every key.
     if (homes.empty())
       homes.push_back(host.self());
-    return homes;
+    return without_sick(host, std::move(homes));
   };
   // Else one home would be named for all where every member is one of all.
   auto longest = core::slot_count / (runs_a_member * slots.size()) + 1;
@@ -98,6 +110,7 @@ std::vector<slot_run> partition_runs(const redis_host& host,
          leader_and_voters(placement.members(ks, id).voters, roles[id]))
       if (m < host.view().members() && host.redis_port(m) != 0)
         reachable.push_back(m);
+    reachable = without_sick(host, std::move(reachable));
     auto& run = result.emplace_back();
     run = {slots.first, slots.end - 1,
            reachable.empty() ? host.self() : reachable.front()};
@@ -173,7 +186,7 @@ std::vector<slot_run> slot_map(const redis_host& host,
   };
   members.erase(std::remove_if(members.begin(), members.end(), is_far),
                 members.end());
-  add_spare_slots(result, members);
+  add_spare_slots(result, without_sick(host, std::move(members)));
   return result;
 }
 
@@ -184,9 +197,12 @@ member_index sentinel_master(const redis_host& host) {
       .front()
       .home;
   auto members = redis_members(host);
-  return *std::find_if(members.begin(), members.end(), [&](member_index m) {
-    return is_in_same_centre(host, m);
-  });
+  auto is_far = [&](member_index m) {
+    return !is_in_same_centre(host, m);
+  };
+  members.erase(std::remove_if(members.begin(), members.end(), is_far),
+                members.end());
+  return without_sick(host, std::move(members)).front();
 }
 
 std::string node_id(const redis_host& host, member_index m) {

@@ -24,6 +24,7 @@ std::vector<slot_run> slot_map(const redis_host& host,
 std::vector<core::member_index> redis_members(const redis_host& host);
 
 /// The leader of database 0, or else the first member of this data centre.
+/// Like the map, it names a sick member only if there is no other.
 core::member_index sentinel_master(const redis_host& host);
 
 /// Forty digits, as clients expect.

@@ -75,6 +75,12 @@ std::optional<suspend_cache_owners> owner_watch::decide(const epoch& current,
       || now_us_ < resume_at_us_)
     return std::nullopt;
   suspend_cache_owners result{current.id};
+  auto is_suspended = current.members[self_].is_cache_suspended;
+  auto is_slow = [&now](member_index m) {
+    return now.is_slow && now.is_slow(m);
+  };
+  // Only a member that keeps serving takes the slots of a slow one.
+  auto replaces_slow = !is_suspended && !is_slow(self_);
   size_t others = 0;
   size_t healthy = 0;
   uint64_t turn = 0;
@@ -85,7 +91,7 @@ std::optional<suspend_cache_owners> owner_watch::decide(const epoch& current,
     auto state = now.health_of(m);
     // A member that is down must not keep this node from resuming.
     others += state != health::down ? 1 : 0;
-    if (has_failed(current, m, state)) {
+    if (has_failed(current, m, state) || (replaces_slow && is_slow(m))) {
       result.members.push_back(m);
     } else if (state == health::up
                && silence_us(m) < lease_duration_us(current) / 2) {
@@ -93,10 +99,10 @@ std::optional<suspend_cache_owners> owner_watch::decide(const epoch& current,
       turn += m < self_ ? 1 : 0;
     }
   }
-  auto is_suspended = current.members[self_].is_cache_suspended;
   if (result.members.empty())
     healthy_us_ = now_us_;
-  if (is_suspended && now.is_ready && !now.is_stopping && healthy == others)
+  if (is_suspended && now.is_ready && !now.is_stopping && !is_slow(self_)
+      && healthy == others)
     return suspend_cache_owners{current.id, {self_}, false};
   if (now.is_stopping)
     result.members.assign(!is_suspended && healthy > 0 ? 1 : 0, self_);

@@ -23,6 +23,9 @@ public:
     bool is_stopping = false;
     /// Failover is turned on, and all members can read the resulting epoch.
     bool may_suspend = false;
+    /// Whether a member's network or processor is sick. A sick disk does not
+    /// slow down a cache. Empty: no member is.
+    std::function<bool(member_index)> is_slow = nullptr;
   };
 
   explicit owner_watch(member_index self) : self_(self) {}

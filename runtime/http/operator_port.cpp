@@ -138,11 +138,8 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
     return "the keyspace does not exist";
   if (core::is_standby_for(view->epoch(), context->ports, keyspace))
     return "the cluster is a standby";
-  // With several data centres, the slow network may be the one between them,
-  // and the node may still be the best for its local clients.
   if (core::sickness cause = context->cluster.peers[context->self].sickness;
-      cause != core::sickness::none
-      && (cause != core::sickness::network || !view->spans_data_centres()))
+      core::repels_clients(cause, view->spans_data_centres()))
     return std::string{"the node is sick: its "} + core::resource_of(cause)
            + " is slow";
   // Most applications use only the first Redis database.

@@ -16,6 +16,13 @@ inline sickness sickness_of(uint32_t number) {
            : sickness::none;
 }
 
+/// Whether clients should use other nodes. With several data centres, the slow
+/// network may be the one between them, and the node may still be the best for
+/// its local clients.
+inline bool repels_clients(sickness x, bool spans_data_centres) {
+  return x != sickness::none && (x != sickness::network || !spans_data_centres);
+}
+
 /// "disk", "network", "CPU", or nothing.
 inline const char* resource_of(sickness x) {
   return x == sickness::disk      ? "disk"

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.cache_ownership
 
 #include "covey/core/cache/epoch_lease.hpp"
+#include "covey/core/cache/owner_watch.hpp"
 #include "covey/core/cache/slot_ownership.hpp"
 #include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
@@ -150,6 +151,29 @@ CAF_TEST(a lease needs a voter of every majority and counts from the question) {
     CAF_CHECK_EQUAL(lease.end_us(), 100 + lease_duration_us(x));
     CAF_CHECK_GREATER(lease_wait_us(x), lease_duration_us(x));
   }
+}
+
+CAF_TEST(a slow owner is suspended by a peer until it recovers) {
+  auto current = cluster_with_cache(3);
+  auto is_sick = true;
+  auto proposal_of = [&](member_index self) {
+    owner_watch watch{self};
+    watch.advance(current, 1'000'000, true);
+    auto health_of = [](member_index) {
+      return health::up;
+    };
+    auto is_slow = [&](member_index m) {
+      return is_sick && m == 2;
+    };
+    return watch.decide(current, {health_of, true, false, true, is_slow});
+  };
+  CAF_CHECK(!proposal_of(2));
+  auto suspension = proposal_of(0).value();
+  CAF_CHECK(suspension.members == std::vector<member_index>{2});
+  current.members[2].is_cache_suspended = true;
+  CAF_CHECK(!proposal_of(0) && !proposal_of(2));
+  is_sick = false;
+  CAF_CHECK(proposal_of(2));
 }
 
 } // namespace cache_ownership_test

@@ -1,4 +1,4 @@
-"""boto3 and BullMQ run in three data centres, and each of those is cut off in turn.
+"""boto3 and BullMQ run in three data centres, and each of those is cut off or sick in turn.
 
 The test prints how long each application in the other two went without progress.
 """
@@ -58,6 +58,41 @@ class AppsTest(ProcessTest):
                 print(f"without {centre:5} {key:14} {seconds:4.1f} s", flush=True)
             longest_pauses(apps, cluster.reconnect)
 
+        self.check_nothing_is_lost(cluster, apps)
+
+    def test_applications_carry_on_beside_a_sick_leader_and_a_broken_line(self) -> None:
+        require_node_packages()
+        cluster = RegionCluster()
+        self.own(cluster)
+        stall = cluster.home / "stall"
+        self.addCleanup(stall.unlink, missing_ok=True)
+        cluster["n2"].environment["COVEY_CHAOS_STALL"] = str(stall)
+        cluster.start()
+        apps = self.start_apps(cluster)
+        line = ("n1", "n2"), ("n2", "n1")
+        north = [x for x in cluster.far_pairs if "n3" in x]
+
+        def slow_down_north() -> None:
+            cluster.links.slow(0.35, *north)
+            cluster.wait_for_leaders("default", "east", "west")
+
+        # The leading data centre, whether its own applications continue, and the fault.
+        for centre, continues, cause in (
+            ("east", True, lambda: cluster.links.cut(*line)),
+            ("west", False, stall.touch),
+            ("north", False, slow_down_north),
+        ):
+            cluster.lead_from(centre)
+            longest_pauses(apps, cluster.wait_until_whole)
+            served = {key: x for key, x in apps.items() if continues or not key.startswith(centre)}
+            for key, seconds in longest_pauses(served, cause).items():
+                print(f"fault in {centre:5} {key:14} {seconds:4.1f} s", flush=True)
+            stall.unlink(missing_ok=True)
+            cluster.links.heal(*cluster.far_pairs)
+        longest_pauses(apps, cluster.wait_until_whole)
+        self.check_nothing_is_lost(cluster, apps)
+
+    def check_nothing_is_lost(self, cluster: RegionCluster, apps: dict[str, App]) -> None:
         workers = [app for key, app in apps.items() if key.endswith("worker")]
         for centre in CENTRES:
             acknowledged = set(apps[f"{centre} boto3"].jobs())

@@ -65,6 +65,9 @@ class SickNodesTest(ProcessTest):
         self.stall.touch()
         self.expect_sick_east("disk")
         self.assertEqual(self.health("serving"), 503)
+        slots = self.west.run(["CLUSTER", "SLOTS"])
+        named = {node[1] for run in slots for node in run[2:]}
+        self.assertEqual(named, {f":{self.cluster.redis_port(x)}" for x in ("west", "north")})
         self.stall.unlink()
         self.expect_recovery()
         self.cluster.wait_for_leaders("default", "east")
