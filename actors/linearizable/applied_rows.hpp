@@ -52,6 +52,15 @@ public:
   }
   /// False while writes must wait for the write-out.
   bool may_write(uint64_t now_us);
+  /// A piece of a large operation must not slow down other writes.
+  bool has_room_for_piece() const {
+    return buffer_.has_spare_room();
+  }
+  /// Returns whether a piece has room. If not, a write-out becomes due.
+  bool request_room_for_piece() {
+    is_due_ = is_due_ || !has_room_for_piece();
+    return has_room_for_piece();
+  }
   /// The table has everything that was applied.
   bool is_written_out() const {
     return !ledger_.has_news() && !buffer_.frozen();

@@ -26,6 +26,8 @@ void leader_work::run(storage::session& session, task x) {
   // Garbage is collected in a read-only keyspace, too.
   x.context.read_only = false;
   deleted_rows = x.chores ? executor_->do_chores(x.context, *x.chores) : 0;
+  if (x.context.may_stage_entries)
+    pieces = executor_->cut_pieces();
   rows_.close();
 }
 

@@ -50,6 +50,9 @@ public:
   std::vector<received_batch> batches;
   /// Empty for a batch that its sender has moved on from.
   std::vector<std::optional<std::string>> results;
+  /// The effects of the last run, if they were large. The entry that completes
+  /// them is still open.
+  std::vector<std::string> pieces;
   /// Of the last run.
   size_t deleted_rows = 0;
 

@@ -21,7 +21,8 @@ constexpr uint64_t slow_run_us = 500;
 constexpr uint64_t helper_turn_us = 50'000;
 
 // Storing, sending and applying a larger entry may stall a host for longer than
-// the election timeout, so the replicas are told first.
+// the election timeout, so the replicas are told first. Once the upgrade is
+// finished, only a single row can make an entry this large.
 constexpr size_t large_entry_bytes = 4 << 20;
 constexpr uint64_t announcement_us = 10'000;
 constexpr uint64_t min_stall_ms = 1'500;
@@ -91,7 +92,8 @@ partition_leader::~partition_leader() {
 }
 
 bool partition_leader::is_busy() const {
-  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_);
+  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_)
+         || raft_.group().entries.is_piece(raft_.group().applied + 1);
 }
 
 bool partition_leader::has(const received_batch& x) const {
@@ -200,6 +202,8 @@ void partition_leader::start(std::vector<received_batch>& queue,
 
 bool partition_leader::announce_large_entry() {
   auto bytes = work_->executor()->backlog().entry_bytes;
+  for (const auto& piece : work_->pieces)
+    bytes = std::max(bytes, piece.size());
   if (bytes < large_entry_bytes)
     return false;
   auto now_us = host_.execution.now_us();
@@ -232,9 +236,10 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto& batches = work_->batches;
   auto& results = work_->results;
   const auto& group = raft_.group();
-  auto effects = work_->executor()->seal(group.entries.last_index() + 1);
-  changes_.proposed(group.entries.last_index() + 1,
-                    work_->executor()->take_changes());
+  auto pieces = std::exchange(work_->pieces, {});
+  auto index = group.entries.last_index() + 1 + pieces.size();
+  auto effects = work_->executor()->seal(index);
+  changes_.proposed(index, work_->executor()->take_changes());
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
   lock_waiters_.merge(work_->executor()->take_lock_waiters());
   splits_ = work_->executor()->report_splits();
@@ -248,9 +253,9 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   overdue_parts_ = work_->executor()->overdue_parts();
   next_expiry_ms_ = work_->executor()->backlog().next_expiry_ms;
   // A committed entry also proves that this replica led after the execution.
-  auto has_entry = !effects.empty();
+  auto has_entry = !effects.empty() || !pieces.empty();
   if (has_entry)
-    raft_.as_leader()->propose(std::move(effects));
+    raft_.as_leader()->propose(std::move(effects), std::move(pieces));
   auto reads_uncommitted
     = !has_entry
       && is_planted(group.settings.planted,

@@ -58,8 +58,8 @@ void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
     horizon.required_ms = 0;
   auto is_recent = freshness_.current_ms() >= horizon.required_ms;
   if (limit_ms == 0 || !is_recent || raft_.as_follower().missing()
-      || !host_.store.knows_settings() || settings.epoch.number == 0
-      || settings.is_closed)
+      || group.is_between_pieces() || !host_.store.knows_settings()
+      || settings.epoch.number == 0 || settings.is_closed)
     return stale_->refuse(budget);
   context.era = group.era();
   apply_settings(settings, context);
@@ -67,7 +67,8 @@ void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
 }
 
 void partition_replica::write(bool may_send_pages, bool may_postpone) {
-  output_ = raft_.take_output(may_send_pages, may_postpone);
+  output_ = raft_.take_output(may_send_pages, may_postpone,
+                              host_.store.rows().has_room_for_piece());
   host_.store.write(space_, output_);
 }
 

@@ -141,6 +141,22 @@ void partition_store::load_entries(stored_replica& x) {
   // The table may have any of the later effects. Repeating them is harmless.
   auto written = rows_.ledger().written(x.space);
   auto last = std::min(written, x.state.base.index);
+  // The applied pieces, until the entry that decides them is read.
+  std::vector<core::raft::entry> pieces;
+  auto replay = [&](const core::raft::entry& entry) {
+    if (!entry.is_piece)
+      for (auto& piece : std::exchange(pieces, {})) {
+        if (piece.term != entry.term)
+          piece.effects = {};
+        apply(x.space, piece, {});
+      }
+    if (entry.index <= written || entry.index > x.state.applied)
+      return;
+    if (entry.is_piece)
+      pieces.push_back(entry);
+    else
+      apply(x.space, entry, {});
+  };
   scan_log(partition_key::entry(x.space, last + 1),
            partition_key::entry(x.space, UINT64_MAX),
            [&](std::string_view, std::string_view value) {
@@ -150,14 +166,13 @@ void partition_store::load_entries(stored_replica& x) {
              if (!require(core::raft::read_entry(in, buffer, entry)
                           && entry.index == ++last))
                return false;
-             if (last > written && last <= x.state.applied)
-               apply(x.space, entry, {});
+             replay(entry);
              if (last > x.state.base.index)
                x.entries.push_back(std::move(entry));
              return true;
            });
   require(x.state.applied >= std::max(written, x.state.base.index)
-          && x.state.applied <= last);
+          && x.state.applied <= last && pieces.empty());
 }
 
 std::vector<partition_store::stored_replica> partition_store::load() {

@@ -61,6 +61,7 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   }
   result.may_defer = now.features.has(core::feature::deferred_operations);
   result.has_failure_codes = now.features.has(core::feature::failure_codes);
+  result.may_stage_entries = now.features.has(core::feature::staged_entries);
   result.may_split_strings
     = options.splits_strings && now.features.has(core::feature::string_pieces);
   return result;
@@ -411,7 +412,8 @@ void replica_set::resume() {
     auto& raft = x.replica->raft();
     // Late acknowledgements slow the leader down. Votes must not wait.
     auto follows = raft.leader_id() != 0 && raft.as_leader() == nullptr;
-    if (x.withheld_write != 0 && follows && !budget_.may_write)
+    if (x.withheld_write != 0 && follows
+        && (!budget_.may_write || x.has_unapplied_pieces))
       waiting_.insert(id);
     else if (x.withheld_write != 0)
       raft.flushed(std::exchange(x.withheld_write, 0));
@@ -497,8 +499,15 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
   auto& rest = x.replica->finish(out.responses, budget_);
   if (rest.write != 0)
     unflushed_.push_back({store_.sequence(), id, rest.write});
-  if (rest.has_postponed)
+  // The end of the pieces releases a withheld acknowledgement.
+  auto had_pieces
+    = std::exchange(x.has_unapplied_pieces, rest.has_unapplied_pieces);
+  if (rest.has_postponed || rest.has_unapplied_pieces || had_pieces)
     waiting_.insert(id);
+  if (rest.has_unstored_pieces
+      || (rest.has_unapplied_pieces && !rest.has_postponed
+          && store_.rows().request_room_for_piece()))
+    dirty_.insert(id);
   if (rest.needs_hurry) {
     deferring_.insert(id);
     out.needs_hurry = true;

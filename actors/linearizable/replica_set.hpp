@@ -156,6 +156,8 @@ private:
     uint64_t lost_leaderships = 0;
     /// Not 0: this Raft write is durable, but the replica has not been told.
     uint64_t withheld_write = 0;
+    /// The replica is applying a large operation.
+    bool has_unapplied_pieces = false;
     /// The last epoch that concerns the partition.
     core::epoch_id epoch;
   };

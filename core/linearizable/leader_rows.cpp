@@ -13,6 +13,9 @@ namespace {
 /// The entry of a row that has changed since the last `seal`.
 constexpr uint64_t open_entry = UINT64_MAX;
 constexpr size_t max_new_garbage = 10'000;
+/// Counts toward a piece for each row, so that tiny rows are quick to apply
+/// too.
+constexpr size_t piece_bytes_per_row = 64;
 
 } // namespace
 
@@ -123,35 +126,64 @@ void leader_rows::keep(database& db) {
   }
 }
 
-std::string leader_rows::seal(uint64_t index) {
-  feed_.flush();
-  if (std::exchange(totals_changed_, false))
-    put(row_key::totals, encode(totals_));
-  std::string effects;
-  if (open_.empty())
-    return effects;
+std::string leader_rows::seal_rows(std::vector<row> rows, uint64_t index) {
   constexpr size_t max_length_bytes = 5;
   size_t size = 0;
-  for (auto x : open_)
+  for (auto x : rows)
     size += x->first.size() + (x->second.value ? x->second.value->size() : 0)
             + max_length_bytes;
+  std::string effects;
   effects.reserve(size);
-  for (auto x : open_) {
-    x->second.entry = index;
+  ++last_number_;
+  for (auto x : rows) {
+    x->second.entry = last_number_;
     append_effect(effects, x->first, x->second.value);
   }
-  open_bytes_ = 0;
-  sealed_.emplace_back(index, std::exchange(open_, {}));
+  sealed_.push_back({index, last_number_, std::move(rows)});
   return effects;
 }
 
+std::vector<std::string> leader_rows::cut_pieces(size_t piece_bytes) {
+  std::vector<std::string> pieces;
+  if (open_bytes_ + open_.size() * piece_bytes_per_row < 2 * piece_bytes)
+    return pieces;
+  std::vector<row> rows;
+  size_t size = 0;
+  for (auto x : open_) {
+    rows.push_back(x);
+    size += x->first.size() + (x->second.value ? x->second.value->size() : 0)
+            + piece_bytes_per_row;
+    if (size >= piece_bytes || x == open_.back()) {
+      pieces.push_back(seal_rows(std::exchange(rows, {}), UINT64_MAX));
+      size = 0;
+    }
+  }
+  open_ = std::vector<row>{};
+  open_bytes_ = 0;
+  return pieces;
+}
+
+std::string leader_rows::seal(uint64_t index) {
+  auto piece_index = index;
+  for (auto x = sealed_.rbegin(); x != sealed_.rend() && x->index == UINT64_MAX;
+       ++x)
+    x->index = --piece_index;
+  feed_.flush();
+  if (std::exchange(totals_changed_, false))
+    put(row_key::totals, encode(totals_));
+  if (open_.empty())
+    return {};
+  open_bytes_ = 0;
+  return seal_rows(std::exchange(open_, {}), index);
+}
+
 void leader_rows::applied(uint64_t index) {
-  for (; !sealed_.empty() && sealed_.front().first <= index;
+  for (; !sealed_.empty() && sealed_.front().index <= index;
        sealed_.pop_front()) {
-    for (auto x : sealed_.front().second)
-      if (x->second.entry == sealed_.front().first)
+    for (auto x : sealed_.front().rows)
+      if (x->second.entry == sealed_.front().number)
         row_layer::recycle(overlay_.changes().extract(x));
-    recycle(sealed_.front().second);
+    recycle(sealed_.front().rows);
   }
 }
 

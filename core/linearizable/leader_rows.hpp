@@ -90,8 +90,12 @@ public:
   size_t open_rows() const {
     return open_.size();
   }
-  /// Turns those changes into the effects of entry `index`, with the last value
-  /// of each row. Empty if there are none.
+  /// If those changes fill two pieces or more, encodes them as pieces. A piece
+  /// holds whole rows. Later changes go into the entry that follows the pieces.
+  std::vector<std::string> cut_pieces(size_t piece_bytes);
+  /// Turns the changes since the last entry or piece into the effects of entry
+  /// `index`, with the last value of each row. Empty if there are none.
+  /// The pieces that were cut since the last call are the entries before it.
   std::string seal(uint64_t index);
   /// The stored rows now have the entries up to `index`.
   void applied(uint64_t index);
@@ -99,6 +103,17 @@ public:
 private:
   using row = row_layer::change_map::iterator;
 
+  struct sealed_entry {
+    /// UINT64_MAX for a piece until the next `seal`.
+    uint64_t index = 0;
+    /// Marks the rows that no later entry has changed.
+    uint64_t number = 0;
+    std::vector<row> rows;
+  };
+
+  /// Returns the effects of `rows`, which stay in the overlay until `index` is
+  /// applied.
+  std::string seal_rows(std::vector<row> rows, uint64_t index);
   void finish(database& db);
   void keep(database& db);
   /// The open entry may grow to `limit` bytes.
@@ -120,8 +135,9 @@ private:
   std::deque<std::string> new_garbage_;
   std::vector<row> open_;
   size_t open_bytes_ = 0;
-  /// The rows of each unapplied entry.
-  std::deque<std::pair<uint64_t, std::vector<row>>> sealed_;
+  /// The entries that are not applied yet.
+  std::deque<sealed_entry> sealed_;
+  uint64_t last_number_ = 0;
 };
 
 } // namespace covey::core

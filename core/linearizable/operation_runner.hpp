@@ -18,6 +18,8 @@ struct executor_options {
   /// of effects in the open entry.
   uint64_t batch_us = 10'000;
   size_t batch_bytes = 1 << 20;
+  /// Effects of twice this size or more are logged in pieces of this size.
+  size_t piece_bytes = 1 << 20;
   /// Of the rows that the copy of a split scans at a time.
   size_t split_page_bytes = 512 << 10;
   /// A small partition advises a merge once it has been idle for this long.

@@ -34,6 +34,7 @@ enum class planted_bug : uint8_t {
   late_snapshot,
   reuse_stale_term,
   ignore_fitness,
+  apply_abandoned_pieces,
   // Execution (core/linearizable).
   keep_overlay,
   read_uncommitted,
@@ -133,6 +134,10 @@ struct group_state {
       return fitness::fit;
     auto i = unfit->find(id);
     return i != unfit->end() ? i->second : fitness::fit;
+  }
+  /// The rows have only a part of a large operation, so nothing may read them.
+  bool is_between_pieces() const {
+    return entries.is_piece(applied);
   }
   uint64_t era() const {
     return entries.config().era;

@@ -73,7 +73,10 @@ void leader::append(entry x) {
   group_.entries.append(std::move(x));
 }
 
-uint64_t leader::propose(shared_bytes effects) {
+uint64_t leader::propose(shared_bytes effects,
+                         std::vector<std::string> pieces) {
+  for (auto& piece : pieces)
+    append({0, 0, nullptr, std::move(piece), true});
   entry x;
   x.effects = std::move(effects);
   append(std::move(x));
@@ -137,6 +140,11 @@ void leader::advance_commit() {
   auto index = group_.entries.config().agreed([this](voter_id id) {
     return id == group_.self ? group_.durable : replicas_.at(id).match();
   });
+  // No leader commits a piece without the entry that decides it. A committed
+  // piece that a follower has reported therefore proves that entry committed.
+  while (group_.entries.is_piece(index))
+    --index;
+  group_.commit = group_.entries.end_of_pieces(group_.commit);
   // Counting replicas commits only entries of this term (thesis,
   // section 3.6.2).
   if (index >= noop_index_

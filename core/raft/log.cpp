@@ -8,12 +8,17 @@ namespace {
 /// entries.
 constexpr uint64_t entry_overhead_bytes = 256;
 
+// DO NOT CHANGE: the kind of an entry is stored and sent.
+constexpr uint8_t plain_entry = 0;
+constexpr uint8_t entry_with_config = 1;
+constexpr uint8_t piece_entry = 2;
+
 } // namespace
 
 void write_entry(byte_writer& out, const entry& x) {
   out.varint(x.index);
   out.varint(x.term);
-  out.u8(x.config ? 1 : 0);
+  out.u8(x.config ? entry_with_config : x.is_piece ? piece_entry : plain_entry);
   if (x.config)
     write_configuration(out, *x.config);
   out.bytes(x.effects.view());
@@ -22,7 +27,9 @@ void write_entry(byte_writer& out, const entry& x) {
 bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
   x.index = in.varint();
   x.term = in.varint();
-  if (in.u8() != 0) {
+  auto kind = in.u8();
+  x.is_piece = kind == piece_entry;
+  if (kind != plain_entry && kind != piece_entry) {
     configuration config;
     if (!read_configuration(in, config))
       return false;
@@ -35,6 +42,19 @@ bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
                 ? buffer.slice(effects)
                 : shared_bytes::copy_of(effects);
   return in.ok();
+}
+
+uint64_t log::end_of_pieces(uint64_t index) const {
+  while (is_piece(index))
+    ++index;
+  return index;
+}
+
+entry log::decided_piece(uint64_t index) const {
+  auto result = at(index);
+  if (term_at(end_of_pieces(index)) != result.term)
+    result.effects = {};
+  return result;
 }
 
 const configuration& log::config_at(uint64_t index) const {

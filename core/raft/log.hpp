@@ -18,6 +18,10 @@ struct entry {
   std::shared_ptr<const configuration> config;
   /// Opaque to Raft.
   shared_bytes effects;
+  /// The effects are part of a large operation. The next entry that is not a
+  /// piece completes the operation if it has the same term. Otherwise it is a
+  /// new leader's first entry, and the pieces are abandoned.
+  bool is_piece = false;
 };
 
 void write_entry(byte_writer& out, const entry& x);
@@ -63,6 +67,16 @@ public:
   uint64_t term_at(uint64_t index) const {
     return index == base_.index ? base_.term : at(index).term;
   }
+  /// Accepts any index.
+  bool is_piece(uint64_t index) const {
+    return index > base_.index && index <= last_index() && at(index).is_piece;
+  }
+  /// The first index from `index` on that is not a piece, which may lie beyond
+  /// the log.
+  uint64_t end_of_pieces(uint64_t index) const;
+  /// The piece at `index`, without its effects if it was abandoned. The end of
+  /// its pieces must be committed.
+  entry decided_piece(uint64_t index) const;
   /// The newest configuration, committed or not, and its index.
   const configuration& config() const {
     return config_indexes_.empty() ? base_.config : config_at(last_index());

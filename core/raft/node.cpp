@@ -28,6 +28,42 @@ bool may_campaign(const group_state& group, const follower& copy) {
   return !group.draining && (!copy.missing() || needs_recovery(group, copy));
 }
 
+/// Pieces wait until the entry that decides them is committed and `stored`, so
+/// that a restart can finish an operation that is partly applied.
+void apply_committed(group_state& group, uint64_t stored, bool may_apply_piece,
+                     output& out) {
+  const auto& log = group.entries;
+  for (; group.applied < group.commit; ++group.applied) {
+    const auto& next = log.at(group.applied + 1);
+    if (!next.is_piece) {
+      add_to_batch(out.committed, next);
+      continue;
+    }
+    auto end = log.end_of_pieces(next.index);
+    if (end > group.commit)
+      return;
+    auto piece
+      = is_planted(group.settings.planted, planted_bug::apply_abandoned_pieces)
+          ? next
+          : log.decided_piece(next.index);
+    if (end > stored
+        || (!piece.effects.empty() && !std::exchange(may_apply_piece, false))) {
+      out.has_unapplied_pieces = true;
+      return;
+    }
+    add_to_batch(out.committed, std::move(piece));
+  }
+}
+
+/// How far one transaction stores the entries after `after`.
+uint64_t end_of_slice(const log& entries, uint64_t after) {
+  auto has_piece = false;
+  for (; after < entries.last_index(); ++after)
+    if (entries.at(after + 1).is_piece && std::exchange(has_piece, true))
+      break;
+  return after;
+}
+
 } // namespace
 
 void write_state(byte_writer& out, const stored_state& x) {
@@ -70,7 +106,8 @@ node::node(voter_id self, const options& settings, const stored_state& stored,
   group_.entries.reset(stored.base);
   for (auto& x : entries)
     group_.entries.append(std::move(x));
-  group_.commit = group_.applied = stored.applied;
+  group_.applied = stored.applied;
+  group_.commit = group_.entries.end_of_pieces(stored.applied);
   group_.durable = group_.entries.last_index();
   stored_ = {stored.base.index, group_.durable, stored.applied};
   // A pre-vote disturbs nobody, so a restarted group need not wait.
@@ -369,6 +406,9 @@ void node::trim_log() {
                                                   : follower_.trim_index());
   auto limit
     = std::min(stored_.applied, log.base().index + max_trimmed_entries);
+  // Only the entry tells that the applied index lies between pieces.
+  if (limit == group_.applied && group_.is_between_pieces())
+    --limit;
   while (index < limit
          && log.bytes_between(index, group_.applied)
               > group_.settings.retained_bytes)
@@ -388,8 +428,9 @@ void node::collect_writes(output& out, bool may_postpone) {
     = may_postpone && !must_flush && valid == stored_.last && valid < last
       && group_.applied <= valid && group_.settings.may_gather()
       && log.bytes_between(valid, last) < group_.settings.gathered_bytes;
-  if (out.has_postponed)
-    last = valid;
+  last = out.has_postponed ? valid
+                           : end_of_slice(log, std::max(valid, group_.applied));
+  out.has_unstored_pieces = !out.has_postponed && last < log.last_index();
   if (base > stored_.base && stored_.last > stored_.base)
     out.erased.emplace_back(stored_.base + 1, std::min(base, stored_.last));
   if (stored_.last > last)
@@ -410,7 +451,8 @@ void node::collect_writes(output& out, bool may_postpone) {
   stored_ = {base, last, group_.applied};
 }
 
-output node::take_output(bool may_send_pages, bool may_postpone) {
+output node::take_output(bool may_send_pages, bool may_postpone,
+                         bool may_apply_piece) {
   output out;
   out.copy = follower_.take_changes();
   if (out.copy.discard) {
@@ -423,8 +465,8 @@ output node::take_output(bool may_send_pages, bool may_postpone) {
   if (const auto* broken
       = invariants_.violation(group_, vote_, leader_.has_value()))
     check_failed(broken, __FILE__, __LINE__);
-  while (group_.applied < group_.commit)
-    add_to_batch(out.committed, group_.entries.at(++group_.applied));
+  apply_committed(group_, std::min(stored_.last, follower_.truncation()),
+                  may_apply_piece, out);
   trim_log();
   if (leader_)
     out.needs_hurry = leader_->flush(may_send_pages);

@@ -35,6 +35,8 @@ bool read_state(byte_reader& in, stored_state& x);
 /// 4. With `needs_hurry`, call `leader::hurry` within `max_deferral_ms` if the
 ///    replica still leads, and take its output.
 /// 5. With `has_postponed`, take the output again once the running sync ends.
+/// 6. With `has_unstored_pieces`, take the output again soon, and with
+///    `has_unapplied_pieces` once the rows have room for a piece.
 struct output {
   copy_changes copy;
   /// First and last index of stored entries to delete.
@@ -47,6 +49,9 @@ struct output {
   std::vector<message> messages;
   bool needs_hurry = false;
   bool has_postponed = false;
+  /// An output stores at most one piece, and applies at most one.
+  bool has_unstored_pieces = false;
+  bool has_unapplied_pieces = false;
 };
 
 /// Owns the term, the vote and elections, and passes other messages to its
@@ -81,7 +86,8 @@ public:
   void flushed(uint64_t write);
   /// With `may_postpone`, a sync is running that new entries have missed
   /// anyway. They are sent, but may be stored by a later output.
-  output take_output(bool may_send_pages, bool may_postpone = false);
+  output take_output(bool may_send_pages, bool may_postpone = false,
+                     bool may_apply_piece = true);
 
   bool is_asleep() const;
   /// Whether a stored entry is neither durable here nor committed.

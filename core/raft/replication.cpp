@@ -140,6 +140,7 @@ void replication::send(const append_request& header, bool heartbeat,
 void replication::send_snapshot_steps(group_state& group, uint64_t& streams) {
   const auto& log = group.entries;
   if (!is_step_due() || group.applied < snapshot_index_
+      || group.is_between_pieces()
       || log.config_at(group.applied).era != group.era())
     return;
   state_ = state::step_sent;
@@ -166,6 +167,9 @@ bool replication::send_snapshot_step(group_state& group, uint64_t& streams) {
     step.from_index = snapshot_index_;
     step.cursor = cursor_;
     step.entries = entries_for_message(group, snapshot_index_, group.applied);
+    for (auto& x : step.entries)
+      if (x.is_piece)
+        x = log.decided_piece(x.index);
     to = snapshot_index_ + step.entries.size();
     if (is_planted(group.settings.planted, planted_bug::pages_without_entries))
       step.entries.clear();

@@ -55,6 +55,10 @@ public:
   bool is_full() const {
     return active_->bytes() >= limit_;
   }
+  /// A bulk write that waits for this leaves other writes their full pace.
+  bool has_spare_room() const {
+    return active_->bytes() < limit_ / (frozen_ ? 4 : 2);
+  }
   /// Slows down while the memtable fills and the frozen one is still there.
   write_pace pace() const;
 

@@ -133,6 +133,8 @@ struct execution_context {
   split_settings split;
   /// Every member can read strings that are stored in pieces.
   bool may_split_strings = false;
+  /// Every member can read log entries that are pieces of an operation.
+  bool may_stage_entries = false;
   /// Every member understands `operation_status::deferred`.
   bool may_defer = false;
   /// Every member can decode a failure in place of a reply.

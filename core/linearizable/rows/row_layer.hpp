@@ -70,7 +70,8 @@ public:
   struct change {
     /// Empty: the row is deleted.
     std::optional<std::string> value;
-    /// The log entry that last changed the row; 0 if there is none yet.
+    /// The leader's number for the log entry that last changed the row; 0 if
+    /// there is none yet.
     uint64_t entry = 0;
   };
   using change_map = std::map<std::string, change, row_order>;

@@ -345,8 +345,46 @@ CAF_TEST(a request that waits for a stuck disk still times out) {
   CAF_CHECK_LESS(result.elapsed_ms, 3200U);
 }
 
-CAF_TEST(a leader may stall after it has announced a large entry) {
+CAF_TEST(a power cut leaves all pieces of an operation or none) {
+  constexpr int keys = 12;
+  partition_node_options options;
+  options.replicas.execution.piece_bytes = 40'000;
+  const std::string value(40'000, 'v');
+  core::command_list large{core::command_mode::atomic, {}, {}};
+  std::vector<std::string> exists{"exists"};
+  for (int i = 0; i < keys; ++i) {
+    large.commands.push_back({"set", std::to_string(i), value});
+    exists.push_back(std::to_string(i));
+  }
+  std::set<int64_t> outcomes;
+  for (uint64_t steps = 1; steps < 100; steps += 3) {
+    cluster x{3, 1, 3, steps, options};
+    x.on_frame = [&](const core::host_frame& frame) {
+      for (const auto& message : frame.messages)
+        if (const auto* append
+            = std::get_if<core::raft::append_request>(&message.body.body))
+          for (const auto& entry : append->entries)
+            CAF_REQUIRE_LESS(entry.effects.size(), 2 * value.size());
+    };
+    auto done = x.begin(x.leader(), "k", large);
+    x.run(steps * x.step_ms);
+    auto was_acknowledged = done->has_value();
+    for (node_index i = 0; i < 3; ++i)
+      x.crash(i);
+    for (node_index i = 0; i < 3; ++i)
+      x.start(i);
+    x.run(3000);
+    auto reply = x.call(0, exists).result.bytes.str();
+    auto found = core::decode_reply(reply).value().items.at(0).number;
+    CAF_CHECK(found == keys || (found == 0 && !was_acknowledged));
+    outcomes.insert(found);
+  }
+  CAF_CHECK_EQUAL(outcomes, (std::set<int64_t>{0, keys}));
+}
+
+CAF_TEST(until an upgrade is finished a leader may stall for a large entry) {
   cluster x;
+  x.has_all_features = false;
   auto term = x.term();
   auto leader = x.leader();
   core::command_list large{core::command_mode::atomic, {}, {}};

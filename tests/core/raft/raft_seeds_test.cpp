@@ -47,6 +47,8 @@ public:
       world_(seed, count_, seed % 7 == 0 ? 1 : 3, options_for(seed, bug)),
       targets_{world_.replicas[1].wanted}, side_(count_ + 1) {
     world_.postpones = seed % 17 < 12;
+    world_.writes_pieces = bug == planted_bug::apply_abandoned_pieces
+                           || (bug == planted_bug::none && seed % 19 < 8);
   }
 
   void run() {
@@ -305,6 +307,10 @@ COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::only_voters_campaign));
   // Few seeds find it, so the search starts at such a seed.
   CAF_CHECK(is_found(planted_bug::late_snapshot, 7364));
+}
+
+CAF_TEST(the seeds find abandoned pieces that are applied) {
+  CAF_CHECK(is_found(planted_bug::apply_abandoned_pieces));
 }
 
 } // namespace raft_seeds_test

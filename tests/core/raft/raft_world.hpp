@@ -131,8 +131,13 @@ public:
   uint64_t write(raft::voter_id id) {
     uint64_t index = 0;
     if (auto* leader = serving(id)) {
-      index = leader->propose(std::string{static_cast<char>('a' + random() % 6),
-                                          static_cast<char>(random())});
+      auto effect = [this] {
+        return std::string{static_cast<char>('a' + random() % 6),
+                           static_cast<char>(random())};
+      };
+      std::vector<std::string> pieces(writes_pieces ? random() % 4 : 0);
+      std::generate(pieces.begin(), pieces.end(), effect);
+      index = leader->propose(effect(), std::move(pieces));
       turn(id);
     }
     return index;
@@ -148,8 +153,9 @@ public:
     if (auto* leader = serving(x.to)) {
       auto round = leader->request_round(x.witness);
       reads_without_round += round == 0 ? 1 : 0;
+      // A leader reads the pieces that it has not applied from its overlay.
       replicas[x.to].reads.push_back(
-        {group(x.to).term, round, group(x.to).applied, x.committed});
+        {group(x.to).term, round, group(x.to).commit, x.committed});
       turn(x.to);
     }
   }
@@ -219,12 +225,16 @@ public:
   size_t snapshots = 0;
   /// Replicas may postpone new entries while they wait for a flush.
   bool postpones = false;
+  /// Most writes have pieces.
+  bool writes_pieces = false;
 
 private:
   struct committed_entry {
     uint64_t term = 0;
     uint64_t epoch = 0;
     rows after;
+    bool is_piece = false;
+    bool has_effects = false;
   };
 
   static void apply(const raft::entry& x, rows& to, std::string_view below) {
@@ -261,6 +271,11 @@ private:
       history_.resize(x.index);
     if (x.index == history_.size()) {
       auto added = history_.back();
+      require(may_lose_ || x.is_piece || !added.is_piece
+                || added.has_effects == (added.term == x.term),
+              "an operation in pieces is not atomic");
+      added.is_piece = x.is_piece;
+      added.has_effects = !x.effects.empty();
       added.term = x.term;
       apply(x, added.after, "z");
       if (x.config) {
