@@ -96,6 +96,8 @@ public:
   /// directory locked. Set it before the port opens.
   std::function<void(const caller&)> on_certificate;
 
+  /// The number of other members, on which the pings of idle links depend.
+  std::atomic<uint32_t> peers{0};
   /// The only actors that clients may send to. The gateways are by worker.
   std::atomic<caf::actor_id> supervisor_id{0};
   std::array<std::atomic<caf::actor_id>, core::max_workers> gateway_ids{};

@@ -59,6 +59,7 @@ public:
     first_epoch = first->id().number;
     COVEY_CHECK(first->members() <= max_members);
     cluster.callers.adopt({first, &first->epoch().access});
+    cluster.callers.peers = static_cast<uint32_t>(first->members() - 1);
     cluster.newest_view = first.get();
     shared_->newest_view = std::move(first);
   }
@@ -110,6 +111,7 @@ public:
       statistics.peers[m].forget();
     }
     cluster.callers.adopt({next, &next->epoch().access});
+    cluster.callers.peers = static_cast<uint32_t>(next->members() - 1);
     std::atomic_store(&shared_->newest_view, next);
     cluster.newest_view = next.get();
   }

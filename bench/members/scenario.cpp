@@ -17,8 +17,7 @@ using core::member_index;
 using counters = core::membership_counters;
 using group = std::vector<member_index>;
 
-/// Two ping intervals of an idle link.
-constexpr uint64_t measure_ms = 2 * core::max_idle_ping_ms;
+constexpr double max_idle_frames_per_s = 120;
 constexpr uint64_t false_report_window_ms = 60'000;
 
 void show(const char* what, double value, const char* unit) {
@@ -65,7 +64,8 @@ core::add_keyspace new_keyspace(const char* name) {
 class scenario {
 public:
   explicit scenario(const scenario_options& options)
-    : cluster_(options.members, options.seed, options.loss_percent) {}
+    : cluster_(options.members, options.seed, options.loss_percent),
+      measure_ms_(2 * core::longest_idle_ms(options.members - 1)) {}
 
   void form();
   void stay_idle();
@@ -109,6 +109,8 @@ private:
   void require_fast_spread(const char* what, double seconds);
 
   simulated_cluster cluster_;
+  /// Two ping intervals of an idle link.
+  uint64_t measure_ms_;
   group killed_;
 };
 
@@ -181,7 +183,7 @@ void scenario::form() {
     cluster_.run_for((m + 1) * 1000 / n - m * 1000 / n);
   }
   show("form: all links are up after", 1 + wait_until_whole(), "s");
-  cluster_.run_for(measure_ms);
+  cluster_.run_for(measure_ms_);
   wait_until_whole();
 }
 
@@ -190,11 +192,11 @@ void scenario::stay_idle() {
   auto before = net.sent();
   auto downs_before = downs();
   net.counts_gossip_bytes = true;
-  cluster_.run_for(measure_ms);
+  cluster_.run_for(measure_ms_);
   net.counts_gossip_bytes = false;
   auto rate = [this](uint64_t count) {
     return static_cast<double>(count) * 1000
-           / static_cast<double>(measure_ms * cluster_.running().size());
+           / static_cast<double>(measure_ms_ * cluster_.running().size());
   };
   const auto& after = net.sent();
   show("idle: frames sent per node", rate(after.all - before.all), "/s");
@@ -202,6 +204,8 @@ void scenario::stay_idle() {
        rate(after.pings_and_pongs - before.pings_and_pongs), "/s");
   show("idle: gossip payload per node",
        rate(after.gossip_bytes - before.gossip_bytes) / 1000, "kB/s");
+  require(rate(after.all - before.all) <= max_idle_frames_per_s,
+          "an idle node sends at most 120 frames per second");
   require(after.dials == before.dials, "idle links stay up");
   require(downs() == downs_before, "no idle member is marked down");
 }

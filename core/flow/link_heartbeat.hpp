@@ -11,11 +11,17 @@ namespace covey::core {
 /// Well below the 15 s after which CAF closes a silent connection.
 inline constexpr uint64_t max_idle_ping_ms = 5'000;
 
+/// The longest ping interval of an idle link. Beyond 166 peers it grows, so
+/// that a node never sends more than 67 pings and pongs per second.
+inline uint64_t longest_idle_ms(uint64_t peers) {
+  return std::max(max_idle_ping_ms, 30 * peers);
+}
+
 /// The ping interval of an idle link. It grows with the number of peers, so
 /// that a node sends about as many pings as with four.
 inline uint64_t idle_ping_ms(uint64_t heartbeat_ms, uint64_t peers) {
   return std::max(heartbeat_ms,
-                  std::min(heartbeat_ms * peers / 4, max_idle_ping_ms));
+                  std::min(heartbeat_ms * peers / 4, longest_idle_ms(peers)));
 }
 
 /// The longest delay between connection attempts. It keeps the attempts of a

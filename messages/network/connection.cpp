@@ -3,10 +3,13 @@
 #include "covey/messages/message_clock.hpp"
 
 #include <caf/io/abstract_broker.hpp>
+#include <caf/io/basp_broker.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <atomic>
 #include <cstdint>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <utility>
 
@@ -19,6 +22,11 @@ namespace {
 caf::io::connection_handle new_handle() {
   static std::atomic<int64_t> last{int64_t{1} << 32};
   return caf::io::connection_handle::from_int(++last);
+}
+
+bool has_unacknowledged_bytes(native_socket socket) {
+  int bytes = 0;
+  return ::ioctl(socket, SIOCOUTQ, &bytes) != 0 || bytes != 0;
 }
 
 } // namespace
@@ -52,27 +60,33 @@ std::vector<char>& connection::rd_buf() {
   return stream_.input();
 }
 
-void connection::drop_needless_heartbeat() {
-  // Clients expect a heartbeat every second, but nodes allow 15 s of silence.
-  constexpr uint32_t max_dropped = 7;
+void connection::handle_heartbeat() {
   using caf::io::basp::message_type;
   auto& output = stream_.output();
-  if (output.size() == caf::io::basp::header_size
-      && output.front() == static_cast<char>(message_type::heartbeat)
-      && ++dropped_heartbeats_ <= max_dropped)
+  if (output.empty())
+    return;
+  if (output.size() != caf::io::basp::header_size
+      || output.front() != static_cast<char>(message_type::heartbeat))
+    return idle_.note_output();
+  auto verdict = idle_.tick(guard_->cluster_peers());
+  if (!verdict.sends_heartbeat)
     output.clear();
-  else if (!output.empty())
-    dropped_heartbeats_ = 0;
+  // A connection that the network has swallowed must still end after 15 s.
+  if (!verdict.excuses_silence || has_unacknowledged_bytes(stream_.fd()))
+    return;
+  if (auto* broker = dynamic_cast<caf::io::basp_broker*>(parent()))
+    broker->set_context(hdl());
 }
 
 void connection::flush() {
+  // Clients expect a heartbeat every second.
   if (guard_ && guard_->leads_to_node())
-    drop_needless_heartbeat();
+    handle_heartbeat();
   stream_.flush();
 }
 
 void connection::write(const byte_stream::pieces& message) {
-  dropped_heartbeats_ = 0;
+  idle_.note_output();
   stream_.write(message);
 }
 
@@ -80,6 +94,8 @@ bool connection::deliver_burst(std::string_view payload) {
   auto burst = decode_burst_message({header_.data(), header_.size()}, payload);
   if (!burst)
     return false;
+  if (burst->session)
+    idle_.note_link_input();
   if (!carrier_)
     carrier_ = dynamic_cast<burst_carrier*>(parent());
   return *carrier_ != nullptr && (*carrier_)->deliver_burst(hdl(), *burst);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/flow/idle_connection.hpp"
 #include "covey/messages/burst_carrier.hpp"
 #include "covey/messages/network/byte_stream.hpp"
 #include "covey/messages/network/connection_guard.hpp"
@@ -54,13 +55,13 @@ public:
   void abort();
 
 private:
-  /// Removes the output if it is a heartbeat that another node can do without.
-  void drop_needless_heartbeat();
+  /// If the output is a heartbeat for another node, applies `idle_`'s verdict.
+  void handle_heartbeat();
   /// False if the message of `header_` needs CAF's usual path.
   bool deliver_burst(std::string_view payload);
 
   bool launched_ = false;
-  uint32_t dropped_heartbeats_ = 0;
+  core::idle_connection idle_;
   std::shared_ptr<void> held_;
   byte_stream stream_;
   /// Destroyed before the socket is closed. Null: nothing is screened.

@@ -62,6 +62,9 @@ public:
   bool leads_to_node() const {
     return leads_to_node_;
   }
+  uint32_t cluster_peers() const {
+    return setup_.directory->peers;
+  }
   uint32_t payload_bytes() const {
     return header_.payload_len;
   }

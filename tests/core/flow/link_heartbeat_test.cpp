@@ -1,5 +1,6 @@
 #define CAF_SUITE core.link_heartbeat
 
+#include "covey/core/flow/idle_connection.hpp"
 #include "covey/core/flow/link_heartbeat.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -79,10 +80,31 @@ CAF_TEST(a pause of this process restarts the timeout) {
 CAF_TEST(only large clusters change the configured intervals) {
   CAF_CHECK_EQUAL(idle_ping_ms(500, 4), 500U);
   CAF_CHECK_EQUAL(idle_ping_ms(500, 20), 2'500U);
-  CAF_CHECK_EQUAL(idle_ping_ms(500, 999), max_idle_ping_ms);
-  CAF_CHECK_EQUAL(idle_ping_ms(8'000, 999), 8'000U);
+  CAF_CHECK_EQUAL(idle_ping_ms(500, 166), max_idle_ping_ms);
+  CAF_CHECK_EQUAL(idle_ping_ms(500, 1'000), 30'000U);
+  CAF_CHECK_EQUAL(idle_ping_ms(8'000, 166), 8'000U);
   CAF_CHECK_EQUAL(max_redial_ms(2'000, 40), 2'000U);
   CAF_CHECK_EQUAL(max_redial_ms(2'000, 1'000), 50'000U);
+}
+
+CAF_TEST(a connection may be silent for three pings of its link) {
+  using counts = std::pair<int, int>;
+  auto heartbeats_and_excuses = [](uint64_t peers, bool has_link, int seconds) {
+    idle_connection x;
+    if (has_link)
+      x.note_link_input();
+    counts result;
+    for (int i = 0; i < seconds; ++i) {
+      auto verdict = x.tick(peers);
+      result.first += verdict.sends_heartbeat ? 1 : 0;
+      result.second += verdict.excuses_silence ? 1 : 0;
+    }
+    return result;
+  };
+  CAF_CHECK_EQUAL(heartbeats_and_excuses(166, true, 40), counts(5, 0));
+  CAF_CHECK_EQUAL(heartbeats_and_excuses(1'000, false, 40), counts(5, 0));
+  CAF_CHECK_EQUAL(heartbeats_and_excuses(1'000, true, 40), counts(0, 40));
+  CAF_CHECK_EQUAL(heartbeats_and_excuses(1'000, true, 200).second, 90 - 15);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
