@@ -111,6 +111,7 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
 
 std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   has_step_ = false;
+  lacks_disk_space_ = step.outcome == storage::status::disk_full;
   usage_.finish(step.outcome, ticked_us_);
   awaits_tick_ = step.outcome != storage::status::ok || step.should_pause;
   if (auto* ranges = std::exchange(deleting_, nullptr))

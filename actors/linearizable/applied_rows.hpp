@@ -52,9 +52,10 @@ public:
   }
   /// False while writes must wait for the write-out.
   bool may_write(uint64_t now_us);
-  /// A piece of a large operation must not slow down other writes.
+  /// A piece of a large operation must not slow down other writes. It does not
+  /// wait for disk space, because the partition's reads wait for the piece.
   bool has_room_for_piece() const {
-    return buffer_.has_spare_room();
+    return buffer_.has_spare_room() || lacks_disk_space_;
   }
   /// Returns whether a piece has room. If not, a write-out becomes due.
   bool request_room_for_piece() {
@@ -100,6 +101,8 @@ private:
   bool has_ticked_ = false;
   bool awaits_tick_ = false;
   bool may_collect_ = false;
+  /// The last step has failed for that reason.
+  bool lacks_disk_space_ = false;
   std::string cursor_;
   /// Log entries, which are deleted at full speed.
   std::vector<storage::key_range> trimmed_;

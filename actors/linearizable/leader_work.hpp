@@ -52,7 +52,7 @@ public:
   std::vector<std::optional<std::string>> results;
   /// The effects of the last run, if they were large. The entry that completes
   /// them is still open.
-  std::vector<std::string> pieces;
+  std::vector<core::raft::entry> pieces;
   /// Of the last run.
   size_t deleted_rows = 0;
 

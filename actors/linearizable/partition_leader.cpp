@@ -21,8 +21,8 @@ constexpr uint64_t slow_run_us = 500;
 constexpr uint64_t helper_turn_us = 50'000;
 
 // Storing, sending and applying a larger entry may stall a host for longer than
-// the election timeout, so the replicas are told first. Once the upgrade is
-// finished, only a single row can make an entry this large.
+// the election timeout, so the replicas are told first. Entries are this large
+// only until the upgrade to 0.6.0 is finished.
 constexpr size_t large_entry_bytes = 4 << 20;
 constexpr uint64_t announcement_us = 10'000;
 constexpr uint64_t min_stall_ms = 1'500;
@@ -202,8 +202,6 @@ void partition_leader::start(std::vector<received_batch>& queue,
 
 bool partition_leader::announce_large_entry() {
   auto bytes = work_->executor()->backlog().entry_bytes;
-  for (const auto& piece : work_->pieces)
-    bytes = std::max(bytes, piece.size());
   if (bytes < large_entry_bytes)
     return false;
   auto now_us = host_.execution.now_us();

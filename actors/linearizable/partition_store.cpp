@@ -141,21 +141,20 @@ void partition_store::load_entries(stored_replica& x) {
   // The table may have any of the later effects. Repeating them is harmless.
   auto written = rows_.ledger().written(x.space);
   auto last = std::min(written, x.state.base.index);
-  // The applied pieces, until the entry that decides them is read.
-  std::vector<core::raft::entry> pieces;
+  // The applied pieces, and finally the entry that decides them.
+  core::raft::log staged;
+  auto is_staging = false;
   auto replay = [&](const core::raft::entry& entry) {
-    if (!entry.is_piece)
-      for (auto& piece : std::exchange(pieces, {})) {
-        if (piece.term != entry.term)
-          piece.effects = {};
-        apply(x.space, piece, {});
-      }
-    if (entry.index <= written || entry.index > x.state.applied)
+    if (entry.index <= written
+        || (entry.index > x.state.applied && !is_staging))
       return;
-    if (entry.is_piece)
-      pieces.push_back(entry);
-    else
-      apply(x.space, entry, {});
+    if (!is_staging)
+      staged.reset({entry.index - 1, 0, {}});
+    staged.append(entry);
+    is_staging = entry.is_piece;
+    auto end = is_staging ? 0 : std::min(entry.index, x.state.applied);
+    for (auto i = staged.base().index + 1; i <= end; ++i)
+      apply(x.space, i < entry.index ? staged.decided_piece(i) : entry, {});
   };
   scan_log(partition_key::entry(x.space, last + 1),
            partition_key::entry(x.space, UINT64_MAX),
@@ -172,7 +171,7 @@ void partition_store::load_entries(stored_replica& x) {
              return true;
            });
   require(x.state.applied >= std::max(written, x.state.base.index)
-          && x.state.applied <= last && pieces.empty());
+          && x.state.applied <= last && !is_staging);
 }
 
 std::vector<partition_store::stored_replica> partition_store::load() {
@@ -275,6 +274,9 @@ void partition_store::put_entry(uint32_t space, const core::raft::entry& x) {
 
 void partition_store::apply(uint32_t space, const core::raft::entry& x,
                             std::string_view end) {
+  // A restart must replay all fragments of a piece, or none.
+  if (x.is_fragment)
+    return;
   require(rows_.apply(space, x.effects.view(), end));
   rows_.ledger().applied(space, x.index);
   if (x.effects.size() <= core::max_settings_effects_bytes)

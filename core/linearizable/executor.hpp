@@ -57,7 +57,7 @@ public:
     return {rows_.open_bytes(), rows_.notes().next_expiry_ms};
   }
   /// As in `leader_rows`. `seal` must follow before any other operation runs.
-  std::vector<std::string> cut_pieces() {
+  std::vector<raft::entry> cut_pieces() {
     return rows_.cut_pieces(options_.piece_bytes);
   }
   /// The effects of entry `index`; empty if nothing has changed.

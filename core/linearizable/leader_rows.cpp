@@ -143,8 +143,8 @@ std::string leader_rows::seal_rows(std::vector<row> rows, uint64_t index) {
   return effects;
 }
 
-std::vector<std::string> leader_rows::cut_pieces(size_t piece_bytes) {
-  std::vector<std::string> pieces;
+std::vector<raft::entry> leader_rows::cut_pieces(size_t piece_bytes) {
+  std::vector<raft::entry> pieces;
   if (open_bytes_ + open_.size() * piece_bytes_per_row < 2 * piece_bytes)
     return pieces;
   std::vector<row> rows;
@@ -154,7 +154,8 @@ std::vector<std::string> leader_rows::cut_pieces(size_t piece_bytes) {
     size += x->first.size() + (x->second.value ? x->second.value->size() : 0)
             + piece_bytes_per_row;
     if (size >= piece_bytes || x == open_.back()) {
-      pieces.push_back(seal_rows(std::exchange(rows, {}), UINT64_MAX));
+      raft::add_piece(pieces, seal_rows(std::exchange(rows, {}), UINT64_MAX),
+                      piece_bytes);
       size = 0;
     }
   }

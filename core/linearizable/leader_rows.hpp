@@ -4,6 +4,7 @@
 
 #include "covey/core/linearizable/feed/feed_log.hpp"
 #include "covey/core/linearizable/snapshot_pins.hpp"
+#include "covey/core/raft/log.hpp"
 
 #include <deque>
 #include <vector>
@@ -90,9 +91,9 @@ public:
   size_t open_rows() const {
     return open_.size();
   }
-  /// If those changes fill two pieces or more, encodes them as pieces. A piece
-  /// holds whole rows. Later changes go into the entry that follows the pieces.
-  std::vector<std::string> cut_pieces(size_t piece_bytes);
+  /// If those changes fill two pieces or more, encodes them as pieces. Later
+  /// changes go into the entry that follows the pieces.
+  std::vector<raft::entry> cut_pieces(size_t piece_bytes);
   /// Turns the changes since the last entry or piece into the effects of entry
   /// `index`, with the last value of each row. Empty if there are none.
   /// The pieces that were cut since the last call are the entries before it.
@@ -104,7 +105,8 @@ private:
   using row = row_layer::change_map::iterator;
 
   struct sealed_entry {
-    /// UINT64_MAX for a piece until the next `seal`.
+    /// UINT64_MAX for a piece until the next `seal`, and too high afterwards if
+    /// fragments follow it.
     uint64_t index = 0;
     /// Marks the rows that no later entry has changed.
     uint64_t number = 0;

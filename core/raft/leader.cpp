@@ -73,10 +73,9 @@ void leader::append(entry x) {
   group_.entries.append(std::move(x));
 }
 
-uint64_t leader::propose(shared_bytes effects,
-                         std::vector<std::string> pieces) {
+uint64_t leader::propose(shared_bytes effects, std::vector<entry> pieces) {
   for (auto& piece : pieces)
-    append({0, 0, nullptr, std::move(piece), true});
+    append(std::move(piece));
   entry x;
   x.effects = std::move(effects);
   append(std::move(x));

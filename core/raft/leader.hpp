@@ -22,9 +22,9 @@ public:
   /// replica's disk, or of one that is needed to commit them.
   bool may_grow() const;
   void set_disk(disk_state x);
-  /// Appends an entry for each of the `pieces`, and then one with `effects`,
+  /// Appends the `pieces` of `add_piece`, and then an entry with `effects`,
   /// whose index it returns. All of them take effect, or none.
-  uint64_t propose(shared_bytes effects, std::vector<std::string> pieces = {});
+  uint64_t propose(shared_bytes effects, std::vector<entry> pieces = {});
   /// Returns a read round that starts after this call, or 0 if the reads need
   /// none, because this leader and their witness are a quorum.
   uint64_t request_round(witness proof = {});

@@ -1,5 +1,7 @@
 #include "covey/core/raft/log.hpp"
 
+#include <algorithm>
+
 namespace covey::core::raft {
 
 namespace {
@@ -12,13 +14,33 @@ constexpr uint64_t entry_overhead_bytes = 256;
 constexpr uint8_t plain_entry = 0;
 constexpr uint8_t entry_with_config = 1;
 constexpr uint8_t piece_entry = 2;
+constexpr uint8_t fragment_entry = 3;
+
+/// One step must be able to trim all fragments of a piece.
+constexpr size_t max_fragments = 64;
+
+uint8_t kind_of(const entry& x) {
+  if (x.is_piece)
+    return x.is_fragment ? fragment_entry : piece_entry;
+  return x.config ? entry_with_config : plain_entry;
+}
 
 } // namespace
+
+void add_piece(std::vector<entry>& pieces, const shared_bytes& effects,
+               size_t piece_bytes) {
+  auto rest = effects.view();
+  auto size = std::max(piece_bytes, rest.size() / max_fragments);
+  for (; rest.size() >= 2 * size; rest.remove_prefix(size))
+    pieces.push_back(
+      {0, 0, nullptr, effects.slice(rest.substr(0, size)), true, true});
+  pieces.push_back({0, 0, nullptr, effects.slice(rest), true, false});
+}
 
 void write_entry(byte_writer& out, const entry& x) {
   out.varint(x.index);
   out.varint(x.term);
-  out.u8(x.config ? entry_with_config : x.is_piece ? piece_entry : plain_entry);
+  out.u8(kind_of(x));
   if (x.config)
     write_configuration(out, *x.config);
   out.bytes(x.effects.view());
@@ -28,8 +50,9 @@ bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
   x.index = in.varint();
   x.term = in.varint();
   auto kind = in.u8();
-  x.is_piece = kind == piece_entry;
-  if (kind != plain_entry && kind != piece_entry) {
+  x.is_fragment = kind == fragment_entry;
+  x.is_piece = kind == piece_entry || x.is_fragment;
+  if (kind != plain_entry && !x.is_piece) {
     configuration config;
     if (!read_configuration(in, config))
       return false;
@@ -50,10 +73,31 @@ uint64_t log::end_of_pieces(uint64_t index) const {
   return index;
 }
 
-entry log::decided_piece(uint64_t index) const {
+entry log::joined_piece(uint64_t index) const {
   auto result = at(index);
-  if (term_at(end_of_pieces(index)) != result.term)
+  if (result.is_fragment) {
     result.effects = {};
+    return result;
+  }
+  auto first = index;
+  auto size = result.effects.size();
+  while (first > base_.index + 1 && at(first - 1).is_fragment)
+    size += at(--first).effects.size();
+  if (first == index)
+    return result;
+  std::string effects;
+  effects.reserve(size);
+  for (; first <= index; ++first)
+    effects += at(first).effects.view();
+  result.effects = std::move(effects);
+  return result;
+}
+
+entry log::decided_piece(uint64_t index) const {
+  if (!is_abandoned(index))
+    return joined_piece(index);
+  auto result = at(index);
+  result.effects = {};
   return result;
 }
 
@@ -86,6 +130,8 @@ void log::truncate_after(uint64_t index) {
 }
 
 void log::trim_to(uint64_t index) {
+  while (index > base_.index && at(index).is_fragment)
+    --index;
   while (base_.index < index) {
     const auto& first = slots_.at(0);
     base_.index = first.value.index;

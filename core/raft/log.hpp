@@ -8,6 +8,7 @@
 #include <deque>
 #include <memory>
 #include <tuple>
+#include <vector>
 
 namespace covey::core::raft {
 
@@ -22,7 +23,15 @@ struct entry {
   /// piece completes the operation if it has the same term. Otherwise it is a
   /// new leader's first entry, and the pieces are abandoned.
   bool is_piece = false;
+  /// Only for a piece: the effects are incomplete, and continue in the next
+  /// piece. The first piece that is no fragment applies them all.
+  bool is_fragment = false;
 };
+
+/// Adds `effects` as a piece. If they fill two pieces or more, fragments
+/// precede that piece.
+void add_piece(std::vector<entry>& pieces, const shared_bytes& effects,
+               size_t piece_bytes);
 
 void write_entry(byte_writer& out, const entry& x);
 /// `in` reads from `buffer`, which the entry shares only if it nearly fills it.
@@ -74,8 +83,14 @@ public:
   /// The first index from `index` on that is not a piece, which may lie beyond
   /// the log.
   uint64_t end_of_pieces(uint64_t index) const;
-  /// The piece at `index`, without its effects if it was abandoned. The end of
-  /// its pieces must be committed.
+  /// The end of the pieces from `index` on must be committed.
+  bool is_abandoned(uint64_t index) const {
+    return term_at(end_of_pieces(index)) != at(index).term;
+  }
+  /// The piece at `index`, with the effects that applying it has: none for a
+  /// fragment, and otherwise also those of the fragments before it.
+  entry joined_piece(uint64_t index) const;
+  /// The same, but without effects if the piece was abandoned.
   entry decided_piece(uint64_t index) const;
   /// The newest configuration, committed or not, and its index.
   const configuration& config() const {
@@ -93,7 +108,7 @@ public:
   void append(entry x);
   /// Removes all entries after `index`.
   void truncate_after(uint64_t index);
-  /// Makes `index` the base.
+  /// Makes `index` the base, but keeps fragments as long as their last piece.
   void trim_to(uint64_t index);
   void reset(log_base base);
 

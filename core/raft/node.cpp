@@ -42,16 +42,17 @@ void apply_committed(group_state& group, uint64_t stored, bool may_apply_piece,
     auto end = log.end_of_pieces(next.index);
     if (end > group.commit)
       return;
-    auto piece
-      = is_planted(group.settings.planted, planted_bug::apply_abandoned_pieces)
-          ? next
-          : log.decided_piece(next.index);
+    auto is_void = log.is_abandoned(next.index)
+                   && !is_planted(group.settings.planted,
+                                  planted_bug::apply_abandoned_pieces);
+    auto has_effects = !is_void && !next.is_fragment;
     if (end > stored
-        || (!piece.effects.empty() && !std::exchange(may_apply_piece, false))) {
+        || (has_effects && !std::exchange(may_apply_piece, false))) {
       out.has_unapplied_pieces = true;
       return;
     }
-    add_to_batch(out.committed, std::move(piece));
+    add_to_batch(out.committed, is_void ? log.decided_piece(next.index)
+                                        : log.joined_piece(next.index));
   }
 }
 

@@ -356,6 +356,11 @@ CAF_TEST(a power cut leaves all pieces of an operation or none) {
     large.commands.push_back({"set", std::to_string(i), value});
     exists.push_back(std::to_string(i));
   }
+  // This row needs fragments.
+  auto long_value = value;
+  while (long_value.size() < 8 * value.size())
+    long_value += std::to_string(long_value.size());
+  large.commands.push_back({"set", "k", long_value});
   std::set<int64_t> outcomes;
   for (uint64_t steps = 1; steps < 100; steps += 3) {
     cluster x{3, 1, 3, steps, options};
@@ -378,8 +383,37 @@ CAF_TEST(a power cut leaves all pieces of an operation or none) {
     auto found = core::decode_reply(reply).value().items.at(0).number;
     CAF_CHECK(found == keys || (found == 0 && !was_acknowledged));
     outcomes.insert(found);
+    if (found != 0)
+      CAF_CHECK(x.get(0) == long_value);
   }
   CAF_CHECK_EQUAL(outcomes, (std::set<int64_t>{0, keys}));
+}
+
+CAF_TEST(one large value is logged in fragments and survives a restart) {
+  partition_node_options options;
+  options.replicas.limits.value_bytes = 16 << 20;
+  cluster x{3, 1, 3, 1, options};
+  size_t largest = 0;
+  x.on_frame = [&largest](const core::host_frame& frame) {
+    for (const auto& message : frame.messages)
+      if (const auto* append
+          = std::get_if<core::raft::append_request>(&message.body.body))
+        for (const auto& entry : append->entries)
+          largest = std::max(largest, entry.effects.size());
+    for (const auto& response : frame.responses)
+      CAF_REQUIRE(response.results.view() != core::notice::large_entry);
+  };
+  std::string value;
+  while (value.size() < 5'000'000)
+    value += std::to_string(value.size());
+  CAF_REQUIRE(x.succeeds(x.leader(), {"set", "k", value}));
+  CAF_CHECK(largest > 1'000'000 && largest < 2 << 20);
+  for (node_index i = 0; i < 3; ++i) {
+    x.crash(i);
+    x.start(i);
+  }
+  x.run(3000);
+  CAF_CHECK(x.get(0) == value);
 }
 
 CAF_TEST(until an upgrade is finished a leader may stall for a large entry) {

@@ -135,8 +135,10 @@ public:
         return std::string{static_cast<char>('a' + random() % 6),
                            static_cast<char>(random())};
       };
-      std::vector<std::string> pieces(writes_pieces ? random() % 4 : 0);
-      std::generate(pieces.begin(), pieces.end(), effect);
+      std::vector<raft::entry> pieces;
+      // Every other piece has a fragment.
+      for (auto n = writes_pieces ? random() % 4 : 0; n > 0; --n)
+        raft::add_piece(pieces, effect(), 1 + n % 2);
       index = leader->propose(effect(), std::move(pieces));
       turn(id);
     }
