@@ -202,6 +202,7 @@ void partition_host_state::publish() {
   if (now_ms < times_.next_report)
     return;
   times_.next_report = now_ms + report_period_ms;
+  signals.replace_stranded(worker.index, partitions_->router().stranded());
   if (replicas != nullptr && !replicas->take_changed())
     return;
   auto report
@@ -445,8 +446,9 @@ partition_host_actor::behavior_type partition_host_state::start(
     // The distance rises too slowly for a handover through a sick network.
     if (node->cluster.peers[node->self].sickness == core::sickness::network)
       round_trip_us = std::max<uint32_t>(round_trip_us, peer.round_trip_us);
-    return core::link_state{round_trip_us / 1000, peer.transfer_progress,
-                            !peer.up, peer.fitness};
+    return core::link_state{
+      round_trip_us / 1000, peer.transfer_progress, !peer.up, peer.fitness,
+      !peer.up && peer.health != static_cast<uint8_t>(core::health::down)};
   };
   flusher_ = flusher;
   keeper_ = keeper;
@@ -468,6 +470,8 @@ partition_host_actor::behavior_type partition_host_state::start(
     execution.planted = core::raft::planted_bug::keep_effects_at_limit;
   if (is_planted(config.planted, planted_bug::reuse_stale_term))
     replicas.raft.planted = core::raft::planted_bug::reuse_stale_term;
+  if (is_planted(config.planted, planted_bug::ignore_fitness))
+    replicas.raft.planted = core::raft::planted_bug::ignore_fitness;
   // The first host that this process starts chooses for all.
   uint64_t unset = 0;
   if (!is_planted(config.planted, planted_bug::share_boot_generation))

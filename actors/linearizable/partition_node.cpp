@@ -289,9 +289,14 @@ void partition_node::tick(const node_conditions& now) {
       links[m].as_leader = now.link_to(m).as_leader;
   auto silent = monitor_.tick(links, now_ms());
   outbox_.tick(monitor_.is_heartbeat_due());
-  router_.tick(now_ms(), monitor_.round_trip_ms(), [this](auto m) {
-    return monitor_.is_transferring(m);
-  });
+  router_.tick(
+    now_ms(), monitor_.round_trip_ms(),
+    [this](auto m) {
+      return monitor_.is_transferring(m);
+    },
+    [this](auto m) {
+      return monitor_.is_hidden(m);
+    });
   query_settings();
   // A host that shares no group with this one may just have nothing to say.
   for (const auto& peer : silent)

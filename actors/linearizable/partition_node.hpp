@@ -58,6 +58,10 @@ public:
     return replicas_ ? &*replicas_ : nullptr;
   }
 
+  const core::batch_router& router() const {
+    return router_;
+  }
+
   /// The caller must stop the replicas first if the voter id changes.
   void adopt(replica_set::view_handle view);
   /// `partition` must be in the share.

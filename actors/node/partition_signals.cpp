@@ -52,6 +52,25 @@ void partition_signals::replace_replicas(uint32_t worker,
     std::make_shared<const std::vector<replica_report>>(std::move(next)));
 }
 
+bool partition_signals::is_stranded(uint64_t instance) const {
+  if (!has_stranded_)
+    return false;
+  auto all = stranded_.lock();
+  return std::any_of(all->begin(), all->end(), [instance](const auto& x) {
+    return x.second.count(instance) != 0;
+  });
+}
+
+void partition_signals::replace_stranded(uint32_t worker,
+                                         const std::set<uint64_t>& next) {
+  auto all = stranded_.lock();
+  if (next.empty())
+    all->erase(worker);
+  else
+    all->insert_or_assign(worker, next);
+  has_stranded_ = !all->empty();
+}
+
 bool partition_signals::note_configured(uint32_t worker, uint32_t workers,
                                         uint64_t epoch) {
   hosts_.at(worker).configured = epoch;

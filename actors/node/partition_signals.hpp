@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,10 @@ public:
   std::vector<replica_report> replicas() const;
   void replace_replicas(uint32_t worker, std::vector<replica_report> next);
 
+  /// Whether any host has the instance in its `batch_router::stranded`.
+  bool is_stranded(uint64_t instance) const;
+  void replace_stranded(uint32_t worker, const std::set<uint64_t>& next);
+
   /// Notes that the replicas of a host have the configuration of `epoch`.
   /// Returns whether those of all `workers` hosts do.
   bool note_configured(uint32_t worker, uint32_t workers, uint64_t epoch);
@@ -94,6 +99,12 @@ private:
   };
 
   std::vector<host> hosts_;
+  /// By worker, without empty sets.
+  /// Written by: every partition host.
+  mutable guarded<std::map<uint32_t, std::set<uint64_t>>> stranded_;
+  /// Whether that map has an entry, which readers can check without its lock.
+  /// Written by: every partition host, while it holds the lock.
+  std::atomic<bool> has_stranded_{false};
 };
 
 } // namespace covey

@@ -134,6 +134,8 @@ enum class planted_bug : uint8_t {
   /// A Raft leader takes the term that a follower has reported with earlier
   /// reads as proof for later ones.
   reuse_stale_term,
+  /// A Raft leader ignores which nodes are sick.
+  ignore_fitness,
 };
 
 } // namespace covey

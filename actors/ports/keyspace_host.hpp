@@ -60,8 +60,9 @@ public:
   virtual core::member_index self() const = 0;
   /// Whether this node is that member, or is connected to it.
   virtual bool is_up(core::member_index m) const = 0;
-  /// Whether the member fails `/health/serving` because it is sick. Only
-  /// ports that name other nodes to their clients need to know.
+  /// Whether the member fails `/health/serving` because it is sick, or is this
+  /// node and reaches no leader. Only ports that name other nodes to their
+  /// clients need to know.
   virtual bool is_sick(core::member_index) const {
     return false;
   }

@@ -181,6 +181,8 @@ void batch_router::on_response(member_index from, const batch_response& x,
   else if (r.leader == from && (x.term >= r.term || x.what == kind::refused))
     lose_leader(x.partition, r, now_ms);
   if (x.what == kind::leader_report) {
+    if (x.leader && x.leader != from)
+      r.referred_ms = now_ms;
     // During a membership change, the leader need not be among the replicas
     // that this node knows.
     auto known = x.leader && !r.leader && x.number == batch_number{}
@@ -239,11 +241,9 @@ void batch_router::fail(route& r, routed_completion::kind why,
 bool batch_router::supervise(const partition_id& partition, route& r,
                              uint64_t now_ms) {
   using kind = routed_completion::kind;
-  auto is_leaderless
-    = !r.leader
-      && now_ms >= r.since_ms + options_.leaderless_ms + 8 * round_trip_ms_;
+  auto has_no_leader = is_leaderless(r, now_ms);
   fail(r, r.leader ? kind::timed_out : kind::no_leader,
-       is_leaderless ? UINT64_MAX : now_ms, now_ms);
+       has_no_leader ? UINT64_MAX : now_ms, now_ms);
   auto resend_ms = options_.resend_ms + 4 * round_trip_ms_;
   auto is_busy = !std::all_of(r.queues.begin(), r.queues.end(),
                               std::mem_fn(&std::deque<routed_request>::empty));
@@ -268,7 +268,7 @@ bool batch_router::supervise(const partition_id& partition, route& r,
       lose_leader(partition, r, now_ms);
   }
   // A refounded partition may continue with a lower term.
-  if (is_leaderless)
+  if (has_no_leader)
     r.term = 0;
   auto searches
     = !r.leader && now_ms < r.last_request_ms + search_after_request_ms;
@@ -280,14 +280,31 @@ bool batch_router::supervise(const partition_id& partition, route& r,
 
 void batch_router::tick(
   uint64_t now_ms, uint32_t round_trip_ms,
-  const std::function<bool(member_index)>& is_transferring) {
+  const std::function<bool(member_index)>& is_transferring,
+  const std::function<bool(member_index)>& is_hidden) {
   round_trip_ms_ = round_trip_ms;
+  stranded_.clear();
+  auto has_leader_elsewhere = [&](const partition_id& id, const route& r) {
+    if (now_ms < r.referred_ms + options_.resend_ms)
+      return r.referred_ms != 0;
+    auto replicas = replicas_(id);
+    return is_hidden
+           && 2
+                  * static_cast<size_t>(
+                    std::count_if(replicas.begin(), replicas.end(), is_hidden))
+                > replicas.size();
+  };
   for (auto i = active_.begin(); i != active_.end();) {
     auto& r = routes_.at(*i);
     if (r.leader && is_transferring && is_transferring(*r.leader)) {
       r.progress_ms = now_ms;
       r.patient_until_ms
         = std::max(r.patient_until_ms, now_ms + options_.resend_ms);
+    }
+    if (is_leaderless(r, now_ms) && has_leader_elsewhere(*i, r)) {
+      stranded_.insert(i->instance);
+      // The search must go on after a load balancer has stopped the requests.
+      r.last_request_ms = now_ms;
     }
     i = supervise(*i, r, now_ms) ? std::next(i) : active_.erase(i);
   }

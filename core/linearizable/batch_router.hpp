@@ -104,9 +104,16 @@ public:
   /// Fails the requests of every keyspace instance for which `exists` is false.
   void forget_instances(const std::function<bool(uint64_t)>& exists);
   /// `is_transferring`: a large transfer with that member is advancing, which
-  /// may be a batch or its response.
+  /// may be a batch or its response. `is_hidden`: this node has no link to that
+  /// member, although the member is not down.
   void tick(uint64_t now_ms, uint32_t round_trip_ms = 0,
-            const std::function<bool(member_index)>& is_transferring = {});
+            const std::function<bool(member_index)>& is_transferring = {},
+            const std::function<bool(member_index)>& is_hidden = {});
+  /// As of the last tick, the keyspace instances with a partition whose
+  /// requests fail here, although other nodes can probably serve them.
+  const std::set<uint64_t>& stranded() const {
+    return stranded_;
+  }
 
   std::vector<std::pair<member_index, batch>> take_batches(uint64_t now_ms);
   std::vector<routed_completion> take_completions() {
@@ -151,6 +158,8 @@ private:
     /// When the leader or the link last explained why a response takes long.
     uint64_t progress_ms = 0;
     uint64_t patient_until_ms = 0;
+    /// When a replica last named another member as the leader.
+    uint64_t referred_ms = 0;
     /// This replica has failed to serve stale reads.
     std::optional<member_index> avoided;
     uint64_t avoided_until_ms = 0;
@@ -174,6 +183,11 @@ private:
   /// reads before `stale_before_ms`.
   void fail(route& r, routed_completion::kind why, uint64_t before_ms,
             uint64_t stale_before_ms);
+  bool is_leaderless(const route& r, uint64_t now_ms) const {
+    return !r.leader
+           && now_ms
+                >= r.since_ms + options_.leaderless_ms + 8 * round_trip_ms_;
+  }
   /// Returns false if the route needs no more ticks.
   bool supervise(const partition_id& partition, route& r, uint64_t now_ms);
   /// Null if the next batch of that kind must wait.
@@ -193,6 +207,7 @@ private:
   /// Routes that need ticks, and routes that may have something to send.
   std::set<partition_id> active_;
   flat_set<partition_id> ready_;
+  std::set<uint64_t> stranded_;
   std::vector<std::pair<member_index, batch>> outgoing_;
   std::vector<routed_completion> completions_;
 };

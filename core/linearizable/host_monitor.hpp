@@ -30,6 +30,8 @@ struct link_state {
   uint32_t transfer_progress = 0;
   bool is_down = false;
   fitness as_leader = fitness::fit;
+  /// The link is down, but the failure detector has not marked the peer down.
+  bool is_hidden = false;
 };
 
 /// Idle groups have no timers. Instead, hosts that share any group exchange one
@@ -80,6 +82,9 @@ public:
   }
   bool is_connected(member_index peer) const {
     return peer >= links_.size() || !links_[peer].state.is_down;
+  }
+  bool is_hidden(member_index peer) const {
+    return peer < links_.size() && links_[peer].state.is_hidden;
   }
   /// The members that are not fit, as of the last tick.
   const std::vector<std::pair<member_index, fitness>>& unfit() const {

@@ -150,6 +150,14 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
                               return m == context->self
                                      || context->cluster.peers[m].up;
                             }};
+  auto served
+    = core::served_keyspaces(view->epoch(), {{first_database_}, {}, {}});
+  auto id
+    = core::keyspace_id(keyspace.empty() ? served.databases.at(0) : keyspace);
+  if (const auto* ks = view->find_keyspace(id);
+      ks != nullptr
+      && context->cluster.partition_hosts.is_stranded(ks->instance))
+    return "the node cannot reach a leader of the keyspace " + ks->name;
   // Probes are frequent, and only a minority needs the list of replicas.
   if (!is_in_minority(members)) {
     for (const auto& ks : view->caches())
@@ -158,10 +166,6 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
         return "the node cannot reach an owner of the cache " + ks.name;
     return {};
   }
-  auto served
-    = core::served_keyspaces(view->epoch(), {{first_database_}, {}, {}});
-  auto id
-    = core::keyspace_id(keyspace.empty() ? served.databases.at(0) : keyspace);
   for (auto& x : context->cluster.partition_hosts.replicas())
     if (x.keyspace == id && x.has_copy)
       members.voters[{id, x.partition}] = {x.voter_count, std::move(x.voters)};

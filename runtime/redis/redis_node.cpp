@@ -51,6 +51,17 @@ redis_node::roles(uint32_t keyspace) const {
   return result;
 }
 
+bool redis_node::is_sick(core::member_index m) const {
+  if (core::sickness cause = node_->cluster.peers[m].sickness;
+      cause != core::sickness::none
+      && core::repels_clients(cause, view_->spans_data_centres()))
+    return true;
+  const auto* ks
+    = m == self() ? view_->find_keyspace(databases().front()) : nullptr;
+  return ks != nullptr
+         && node_->cluster.partition_hosts.is_stranded(ks->instance);
+}
+
 uint16_t redis_node::redis_port(core::member_index m) const {
   const auto& node = *node_;
   if (m == node.self)

@@ -57,11 +57,7 @@ public:
   std::map<uint32_t, redis::partition_roles>
   roles(uint32_t keyspace) const override;
   uint16_t redis_port(core::member_index m) const override;
-  bool is_sick(core::member_index m) const override {
-    core::sickness cause = node_->cluster.peers[m].sickness;
-    return cause != core::sickness::none
-           && core::repels_clients(cause, view_->spans_data_centres());
-  }
+  bool is_sick(core::member_index m) const override;
   std::string redis_address(core::member_index m) const override;
   bool is_cluster() const override {
     return config_->cluster;

@@ -464,6 +464,25 @@ CAF_TEST(requests are relayed while the line to the leader is broken) {
   CAF_CHECK_EQUAL(relayed, 0U);
 }
 
+CAF_TEST(a node knows while it reaches no leader that its peers reach) {
+  for (auto may_relay : {true, false}) {
+    cluster x{led_from_the_east(1)};
+    x.has_all_features = may_relay;
+    auto is_stranded = [&x] {
+      return !x.worker_of(2, "k").host->router().stranded().empty();
+    };
+    x.broken_lines = {{x.leader_of("k").value(), 2}};
+    x.run(2000);
+    CAF_CHECK_EQUAL(x.call(2, {"incr", "k"}).reply.has_value(), may_relay);
+    // No further request arrives.
+    x.run(30'000);
+    CAF_CHECK_EQUAL(is_stranded(), !may_relay);
+    x.broken_lines.clear();
+    x.run(2000);
+    CAF_CHECK(!is_stranded());
+  }
+}
+
 CAF_TEST(a large value on a slow link causes no election and holds up nothing) {
   for (uint64_t mbit_per_s : {20, 4}) {
     cluster x{led_from_the_east(2), {40, mbit_per_s}};
