@@ -2,6 +2,7 @@
    - a connection to port P of 127.0.0.1 goes to port Q instead, for each P=Q in
      COVEY_CHAOS_LINKS ("P=Q,P=Q");
    - while the file named by COVEY_CHAOS_STALL exists, syncs do not return;
+   - while the file named by COVEY_CHAOS_SLOW exists, a sync takes 0.5 s longer;
    - while the file named by COVEY_CHAOS_FULL exists, the disk has no room. */
 
 #define _GNU_SOURCE
@@ -18,7 +19,7 @@
 
 #define REAL(name) ((__typeof__(&name)) dlsym(RTLD_NEXT, #name))
 
-enum { stall_step_ms = 10, most_stall_steps = 6000 };
+enum { stall_step_ms = 10, most_stall_steps = 6000, slow_steps = 50 };
 
 static int on(const char* variable) {
   const char* path = getenv(variable);
@@ -56,6 +57,8 @@ int connect(int file, const struct sockaddr* address, socklen_t size) {
 static void stall(void) {
   const struct timespec step = {0, stall_step_ms * 1000000L};
   for (int i = 0; i < most_stall_steps && on("COVEY_CHAOS_STALL"); ++i)
+    nanosleep(&step, NULL);
+  for (int i = 0; i < slow_steps && on("COVEY_CHAOS_SLOW"); ++i)
     nanosleep(&step, NULL);
 }
 

@@ -69,6 +69,7 @@ const std::map<std::string, planted_bug> bugs{
   {"trust-slow-clock", planted_bug::trust_slow_clock},
   {"limit-restores", planted_bug::limit_restores},
   {"reuse-stale-term", planted_bug::reuse_stale_term},
+  {"ignore-fitness", planted_bug::ignore_fitness},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 
@@ -174,6 +175,9 @@ int simulate(int argc, char** argv) {
   app.add_flag("--linearizable", scenario.linearizable,
                "Also run transactions in a linearizable keyspace, and check "
                "strict serializability");
+  app.add_flag("--sick", scenario.sick,
+               "Make one node sick or break one line, and require progress "
+               "while the fault lasts");
   app.add_flag("--mixed", scenario.mixed,
                "Draw policies, faults and administrative changes "
                "independently, and report which pairs have met");

@@ -5,6 +5,7 @@ The test prints how long each application in the other two went without progress
 
 import contextlib
 import functools
+import time
 import unittest
 
 from tests.harness import dynamodb, skips
@@ -67,6 +68,9 @@ class AppsTest(ProcessTest):
         stall = cluster.home / "stall"
         self.addCleanup(stall.unlink, missing_ok=True)
         cluster["n2"].environment["COVEY_CHAOS_STALL"] = str(stall)
+        slow = cluster.home / "slow"
+        self.addCleanup(slow.unlink, missing_ok=True)
+        cluster["n1"].environment["COVEY_CHAOS_SLOW"] = str(slow)
         cluster.start()
         apps = self.start_apps(cluster)
         line = ("n1", "n2"), ("n2", "n1")
@@ -76,11 +80,24 @@ class AppsTest(ProcessTest):
             cluster.links.slow(0.35, *north)
             cluster.wait_for_leaders("default", "east", "west")
 
+        def slow_down_syncs() -> None:
+            slow.touch()
+            cluster.wait_for_leaders("default", "west", "north")
+
+        def flap_west() -> None:
+            for _ in range(3):
+                cluster.cut_off("west")
+                time.sleep(4)
+                cluster.reconnect()
+                time.sleep(4)
+
         # The leading data centre, whether its own applications continue, and the fault.
         for centre, continues, cause in (
             ("east", True, lambda: cluster.links.cut(*line)),
             ("west", False, stall.touch),
             ("north", False, slow_down_north),
+            ("east", False, slow_down_syncs),
+            ("west", False, flap_west),
         ):
             cluster.lead_from(centre)
             longest_pauses(apps, cluster.wait_until_whole)
@@ -88,6 +105,7 @@ class AppsTest(ProcessTest):
             for key, seconds in longest_pauses(served, cause).items():
                 print(f"fault in {centre:5} {key:14} {seconds:4.1f} s", flush=True)
             stall.unlink(missing_ok=True)
+            slow.unlink(missing_ok=True)
             cluster.links.heal(*cluster.far_pairs)
         longest_pauses(apps, cluster.wait_until_whole)
         self.check_nothing_is_lost(cluster, apps)

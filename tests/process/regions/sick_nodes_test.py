@@ -68,6 +68,8 @@ class SickNodesTest(ProcessTest):
         slots = self.west.run(["CLUSTER", "SLOTS"])
         named = {node[1] for run in slots for node in run[2:]}
         self.assertEqual(named, {f":{self.cluster.redis_port(x)}" for x in ("west", "north")})
+        master = self.west.run(["SENTINEL", "get-master-addr-by-name", "mymaster"])
+        self.assertIn(f":{int(master[1])}", named)
         self.stall.unlink()
         self.expect_recovery()
         self.cluster.wait_for_leaders("default", "east")

@@ -16,6 +16,7 @@
 #include "covey/tests/simulation/faults/recovery.hpp"
 #include "covey/tests/simulation/faults/refused_writes.hpp"
 #include "covey/tests/simulation/faults/replacements.hpp"
+#include "covey/tests/simulation/faults/sick_scenario.hpp"
 #include "covey/tests/simulation/faults/update_scenario.hpp"
 #include "covey/tests/simulation/world/sim_client.hpp"
 #include "covey/tests/simulation/world/transaction_workload.hpp"
@@ -72,6 +73,8 @@ public:
   scenario_result go() {
     if (options_.absent_carrier || breaks_carriers(options_.planted))
       return run_absent_carrier(sys_, net_, options_);
+    if (options_.sick || options_.planted == planted_bug::ignore_fitness)
+      return run_sick_scenario(sys_, net_, options_);
     if (options_.mixed || needs_mixed_scenario(options_.planted))
       return run_mixed_scenario(sys_, net_, options_);
     if (options_.rounds || breaks_updates(options_.planted))

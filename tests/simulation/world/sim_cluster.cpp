@@ -27,7 +27,7 @@ sim_cluster::sim_cluster(caf::actor_system& sys, sim_net& net,
       if (members[from].data_centre != members[to].data_centre)
         net_.set_distance(from, to, options_.distance);
   // A copy of the generator leaves the seed's other draws as they are.
-  if (auto random = net_.random(); random() % 4 != 0)
+  if (auto random = net_.random(); options_.is_upgraded || random() % 4 != 0)
     cluster_version_ = core::newest_epoch_format;
   for (host n = 0; n < size(); ++n) {
     make_disk(n);

@@ -62,6 +62,10 @@ struct cluster_options {
   /// Lowers the size limits and the retention of request IDs, so that a short
   /// run with little data reaches them.
   bool small_limits = false;
+  /// Ordinary transactions are logged in pieces and fragments.
+  bool has_tiny_pieces = false;
+  /// Otherwise a quarter of the seeds run an unfinished upgrade.
+  bool is_upgraded = false;
 };
 
 /// Whether a node's child with this name is a `disk_reader`.

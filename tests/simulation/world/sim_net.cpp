@@ -268,8 +268,26 @@ std::vector<size_t> sim_net::runnable(time_point& next) const {
   return result;
 }
 
+bool sim_net::begins_to_block(caf::resumable* job) {
+  auto found = runners_.find(job);
+  if (found == runners_.end() || std::exchange(found->second.blocked, {}))
+    return false;
+  auto* actor = dynamic_cast<caf::scheduled_actor*>(job);
+  auto* next = actor->peek_at_next_mailbox_element();
+  if (next == nullptr)
+    return false;
+  auto result = blocker_(found->second.home, *actor, next->content());
+  if (result.duration.count() == 0)
+    return false;
+  found->second.busy_until = now() + result.duration;
+  found->second.blocked = std::move(result);
+  return true;
+}
+
 void sim_net::run_job(size_t i) {
   auto at = sched_.jobs.begin() + static_cast<ptrdiff_t>(i);
+  if (blocker_ && begins_to_block(*at))
+    return;
   if (auto slow = runners_.find(*at);
       slow != runners_.end() && slow->second.slowness.count() > 0) {
     auto longest = static_cast<uint64_t>(slow->second.slowness.count());

@@ -6,6 +6,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/monitorable_actor.hpp>
+#include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 
 #include <chrono>
@@ -122,6 +123,17 @@ public:
   /// It handles none for so long from now.
   void stall(const caf::strong_actor_ptr& actor,
              std::chrono::milliseconds how_long);
+  /// How long an actor blocks on a message, and what is kept alive meanwhile.
+  struct blockage {
+    std::chrono::milliseconds duration{0};
+    std::shared_ptr<void> token;
+  };
+  /// Is asked before an actor of a node handles a message. May be empty.
+  using blocker = std::function<blockage(host, caf::scheduled_actor&,
+                                         const caf::type_erased_tuple&)>;
+  void set_blocker(blocker x) {
+    blocker_ = std::move(x);
+  }
   /// Kills actors at once: nothing of them runs after this returns.
   void kill(const std::vector<caf::strong_actor_ptr>& actors);
 
@@ -165,6 +177,8 @@ private:
     host home = first_client;
     std::chrono::milliseconds slowness{0};
     time_point busy_until;
+    /// Set while the next message takes its time.
+    std::optional<blockage> blocked{};
   };
 
   static caf::resumable* job_of(const caf::strong_actor_ptr& actor);
@@ -184,6 +198,8 @@ private:
   /// What happens now: a place in the job queue, its size for the packet that
   /// is `due`, or nothing before `next` at the latest.
   std::optional<size_t> draw(bool due, time_point& next);
+  /// True if the job has just begun to block.
+  bool begins_to_block(caf::resumable* job);
   void run_job(size_t i);
   void mix(uint64_t x) {
     digest_ = (digest_ ^ x) * 1099511628211ull;
@@ -196,6 +212,7 @@ private:
   std::mt19937_64 random_;
   weather weather_;
   observer observer_;
+  blocker blocker_;
   std::set<std::pair<host, host>> cuts_;
   std::map<std::pair<host, host>, std::chrono::milliseconds> lags_;
   std::map<std::pair<host, host>, time_point> last_due_;
