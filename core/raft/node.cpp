@@ -65,6 +65,14 @@ uint64_t end_of_slice(const log& entries, uint64_t after) {
   return after;
 }
 
+/// A piece waits until the one before it is durable, so that the syncs of other
+/// partitions stay short. A committed one must not, because a replica with
+/// unapplied pieces is told of no flush.
+bool awaits_durable_piece(const group_state& group, uint64_t stored) {
+  return group.entries.is_piece(stored) && group.entries.is_piece(stored + 1)
+         && group.durable < stored && group.commit <= stored;
+}
+
 } // namespace
 
 void write_state(byte_writer& out, const stored_state& x) {
@@ -429,9 +437,10 @@ void node::collect_writes(output& out, bool may_postpone) {
     = may_postpone && !must_flush && valid == stored_.last && valid < last
       && group_.applied <= valid && group_.settings.may_gather()
       && log.bytes_between(valid, last) < group_.settings.gathered_bytes;
-  last = out.has_postponed ? valid
-                           : end_of_slice(log, std::max(valid, group_.applied));
-  out.has_unstored_pieces = !out.has_postponed && last < log.last_index();
+  auto waits = out.has_postponed
+               || (!pending_.empty() && awaits_durable_piece(group_, valid));
+  last = waits ? valid : end_of_slice(log, std::max(valid, group_.applied));
+  out.has_unstored_pieces = !waits && last < log.last_index();
   if (base > stored_.base && stored_.last > stored_.base)
     out.erased.emplace_back(stored_.base + 1, std::min(base, stored_.last));
   if (stored_.last > last)
