@@ -350,8 +350,11 @@ void peer_channel::receive_heartbeat(frame_kind kind,
   if (wire::Pong pong; kind == frame_kind::pong && parse(message, pong)) {
     auto now_us = node_->wall_us();
     clock_.sample(pong.echo_us(), now_us, pong.clock_us());
-    if (now_us >= pong.echo_us())
-      sender_.window().note_round_trip(now_us - pong.echo_us(), now_us);
+    if (now_us < pong.echo_us())
+      return;
+    sender_.window().note_round_trip(now_us - pong.echo_us(), now_us);
+    heartbeat_.note_round_trip((now_us - pong.echo_us()) / 1000,
+                               clock_.round_trip_us() / 1000);
   }
 }
 

@@ -92,8 +92,7 @@ partition_leader::~partition_leader() {
 }
 
 bool partition_leader::is_busy() const {
-  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_)
-         || raft_.group().entries.is_piece(raft_.group().applied + 1);
+  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_);
 }
 
 bool partition_leader::has(const received_batch& x) const {

@@ -68,7 +68,11 @@ public:
     return leader_ && leader_->is_closed();
   }
   bool is_busy() const {
-    return leader_ && leader_->is_busy();
+    // A new leader may have inherited the pieces, and not be serving yet.
+    const auto& group = raft_.group();
+    return (leader_ && leader_->is_busy())
+           || (raft_.leader_id() == group.self
+               && group.entries.is_piece(group.applied + 1));
   }
   bool kill_script() {
     return leader_ && leader_->kill_script();

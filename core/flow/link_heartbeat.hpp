@@ -53,6 +53,13 @@ public:
   void note_use() {
     in_use_ = true;
   }
+  /// A ping that was much slower than the `shortest_ms` of the recent ones is
+  /// repeated soon, so that an idle link finds a slow network as fast as a busy
+  /// one.
+  void note_round_trip(uint64_t ms, uint64_t shortest_ms) {
+    constexpr uint64_t tolerance_ms = 100;
+    in_use_ = in_use_ || ms > 2 * shortest_ms + tolerance_ms;
+  }
 
   action tick(uint64_t now_ms, uint64_t idle_ms) {
     // After a pause of this process, silence proves nothing.

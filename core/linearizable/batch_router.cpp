@@ -12,6 +12,8 @@ namespace {
 /// A search for a leader continues this long after the last request, so that
 /// further requests fail at once, and succeed as soon as there is a leader.
 constexpr uint64_t search_after_request_ms = 10'000;
+/// By this time, the failure detector has marked a failed replica down.
+constexpr uint64_t failure_detection_ms = 8000;
 /// A replica that has failed to serve stale reads gets none for this long.
 constexpr uint64_t avoid_replica_ms = 250;
 
@@ -287,6 +289,8 @@ void batch_router::tick(
   auto has_leader_elsewhere = [&](const partition_id& id, const route& r) {
     if (now_ms < r.referred_ms + options_.resend_ms)
       return r.referred_ms != 0;
+    if (now_ms < r.since_ms + failure_detection_ms)
+      return false;
     auto replicas = replicas_(id);
     return is_hidden
            && 2

@@ -213,6 +213,7 @@ void node::enter_term(uint64_t term) {
 
 void node::tick(uint32_t round_trip_ms, const silence_excuse& excuses) {
   group_.settings.round_trip_ms = round_trip_ms;
+  has_ticked_since_write_ = true;
   if (leader_) {
     if (!leader_->tick(excuses)) {
       resign();
@@ -438,7 +439,8 @@ void node::collect_writes(output& out, bool may_postpone) {
       && group_.applied <= valid && group_.settings.may_gather()
       && log.bytes_between(valid, last) < group_.settings.gathered_bytes;
   auto waits = out.has_postponed
-               || (!pending_.empty() && awaits_durable_piece(group_, valid));
+               || (!pending_.empty() && !has_ticked_since_write_
+                   && awaits_durable_piece(group_, valid));
   last = waits ? valid : end_of_slice(log, std::max(valid, group_.applied));
   out.has_unstored_pieces = !waits && last < log.last_index();
   if (base > stored_.base && stored_.last > stored_.base)
@@ -455,6 +457,7 @@ void node::collect_writes(output& out, bool may_postpone) {
                              follower_.missing()};
   if (must_flush || !out.appended.empty()) {
     out.write = ++writes_;
+    has_ticked_since_write_ = false;
     pending_.push_back({writes_, last, std::exchange(held_, {})});
   }
   vote_changed_ = false;

@@ -158,6 +158,8 @@ private:
   /// Votes and vote requests, which may leave only after the next flush.
   std::vector<message> held_;
   bool vote_changed_ = false;
+  /// A piece then waits no longer for a sync, so that slow syncs do not add up.
+  bool has_ticked_since_write_ = false;
   std::deque<pending_write> pending_;
   uint64_t writes_ = 0;
   /// What the last output has stored.

@@ -77,6 +77,16 @@ CAF_TEST(a pause of this process restarts the timeout) {
   CAF_CHECK(!run(100));
 }
 
+CAF_TEST(a slow answer makes an idle link ping again soon) {
+  link_heartbeat x{500, 3'000};
+  x.start(0);
+  x.heard(20);
+  x.note_round_trip(20, 1);
+  CAF_CHECK_EQUAL(x.due_ms(30'000), 30'000U);
+  x.note_round_trip(700, 1);
+  CAF_CHECK_EQUAL(x.due_ms(30'000), 500U);
+}
+
 CAF_TEST(only large clusters change the configured intervals) {
   CAF_CHECK_EQUAL(idle_ping_ms(500, 4), 500U);
   CAF_CHECK_EQUAL(idle_ping_ms(500, 20), 2'500U);
