@@ -3,6 +3,8 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/spare_batches.hpp"
 
+#include <algorithm>
+
 namespace covey::core::raft {
 
 namespace {
@@ -71,6 +73,16 @@ uint64_t end_of_slice(const log& entries, uint64_t after) {
 bool awaits_durable_piece(const group_state& group, uint64_t stored) {
   return group.entries.is_piece(stored) && group.entries.is_piece(stored + 1)
          && group.durable < stored && group.commit <= stored;
+}
+
+/// Whether a vote or a vote request waits for the disk.
+template <class Writes>
+bool has_unflushed_vote(const std::vector<message>& held,
+                        const Writes& pending) {
+  return !held.empty()
+         || std::any_of(pending.begin(), pending.end(), [](const auto& x) {
+              return !x.messages.empty();
+            });
 }
 
 } // namespace
@@ -219,8 +231,11 @@ void node::tick(uint32_t round_trip_ms, const silence_excuse& excuses) {
       resign();
       restart_timer(group_.settings.timeout_ticks());
     }
-  } else if (!asleep_ && !(leader_id_ != 0 && excuses && excuses(leader_id_))
-             && --ticks_left_ == 0) {
+    return;
+  }
+  auto waits = leader_id_ != 0 ? excuses && excuses(leader_id_)
+                               : has_unflushed_vote(held_, pending_);
+  if (!asleep_ && !waits && --ticks_left_ == 0) {
     leader_id_ = 0;
     // The first timeout proves that the leader is gone; retries can be quick.
     restart_timer(group_.settings.timeout_ticks() / 2);
@@ -239,7 +254,10 @@ void node::start_campaign(bool pre_vote) {
     vote_ = group_.self;
     ++elections_;
   }
-  campaign_ = campaign{pre_vote, recovery, {}};
+  std::optional<std::set<voter_id>> late_votes;
+  if (campaign_ && campaign_->recovery == recovery)
+    late_votes = campaign_->pre_vote ? campaign_->late_votes : campaign_->votes;
+  campaign_ = campaign{pre_vote, recovery, {}, std::move(late_votes)};
   const auto& config = group_.entries.config();
   std::set<voter_id> receivers{config.voters.begin(), config.voters.end()};
   receivers.insert(config.outgoing.begin(), config.outgoing.end());
@@ -275,8 +293,10 @@ void node::on_vote_request(const message& from, const vote_request& x) {
       leader_->on_campaign(from.from);
     else if (from.from == leader_id_ && from.term >= group_.term)
       peer_lost(leader_id_);
-    group_.send(from.from, vote_reply{true, x.recovery,
-                                      granted && leader_id_ == 0, from.term});
+    // The election that waits for this disk may still succeed.
+    granted
+      = granted && leader_id_ == 0 && !has_unflushed_vote(held_, pending_);
+    group_.send(from.from, vote_reply{true, x.recovery, granted, from.term});
     return;
   }
   granted = granted && (vote_ == 0 || vote_ == from.from);
@@ -295,11 +315,15 @@ void node::on_vote_request(const message& from, const vote_request& x) {
 
 void node::on_vote_reply(voter_id from, const vote_reply& x) {
   if (!campaign_ || !x.granted || x.request_term != group_.term
-      || x.pre_vote != campaign_->pre_vote || x.recovery != campaign_->recovery)
+      || x.recovery != campaign_->recovery)
     return;
-  campaign_->votes.insert(from);
-  auto has_voted = [this](voter_id id) {
-    return campaign_->votes.count(id) != 0;
+  auto is_late = !x.pre_vote && campaign_->late_votes;
+  if (x.pre_vote != campaign_->pre_vote && !is_late)
+    return;
+  auto& votes = is_late ? *campaign_->late_votes : campaign_->votes;
+  votes.insert(from);
+  auto has_voted = [&votes](voter_id id) {
+    return votes.count(id) != 0;
   };
   const auto& survivors = group_.wanted.survivors;
   auto wins = x.recovery ? needs_recovery(group_, follower_)

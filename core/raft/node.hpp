@@ -125,6 +125,9 @@ private:
     bool pre_vote = true;
     bool recovery = false;
     std::set<voter_id> votes;
+    /// The votes of this term's election, if that has timed out. They still
+    /// count, because a voter's disk may be slow.
+    std::optional<std::set<voter_id>> late_votes;
   };
   /// Waits for a flush.
   struct pending_write {

@@ -464,6 +464,22 @@ CAF_TEST(requests are relayed while the line to the leader is broken) {
   CAF_CHECK_EQUAL(relayed, 0U);
 }
 
+CAF_TEST(a leader is elected although a sync outlasts the election timeout) {
+  for (uint64_t sync_ms : {500, 3000}) {
+    cluster x{led_from_the_east(1), {1}};
+    auto term = x.term();
+    auto leader = x.leader_of("k").value();
+    x.crash(leader);
+    // The nodes finish their syncs at different times.
+    for (auto end_ms = x.now_ms + 8 * sync_ms; x.now_ms < end_ms; x.step())
+      for (node_index i = 0; i < 5; ++i)
+        x.nodes[i].is_sync_stalled
+          = (x.now_ms + 100 * i) % sync_ms >= x.step_ms;
+    CAF_REQUIRE(x.leader_of("k").has_value());
+    CAF_CHECK_LESS_OR_EQUAL(x.term(), term + 2);
+  }
+}
+
 CAF_TEST(a node knows while it reaches no leader that its peers reach) {
   for (auto may_relay : {true, false}) {
     cluster x{led_from_the_east(1)};
