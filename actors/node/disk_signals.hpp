@@ -60,6 +60,10 @@ struct disk_signals {
   /// By shard: the writer ID in new dots, which the handshake reports to peers.
   /// Written by: each storage shard, at its start and when it draws a new ID.
   std::vector<std::atomic<uint64_t>> incarnations;
+  /// Counts the commits that need a real sync whatever `storage.durability` is.
+  /// Written by: the first storage shard, after such a commit and before it
+  /// asks the flusher for it.
+  std::atomic<uint64_t> kept_commits{0};
   /// By shard: the time of the oldest commit that is not durable yet; 0 if
   /// there is none.
   /// Written by: each storage shard.

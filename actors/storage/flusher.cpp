@@ -3,6 +3,7 @@
 #include "covey/actors/node/outbox.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 
@@ -12,6 +13,9 @@ void flusher_state::flush() {
   // Raft relies on its votes and entries whatever storage.durability says.
   auto on_disk = !std::equal(wanted.begin() + node->shards, wanted.end(),
                              done.begin() + node->shards);
+  if (uint64_t kept = node->disk.kept_commits;
+      std::exchange(kept_commits, kept) != kept)
+    on_disk = true;
   {
     timed_disk_job timed{node->disk.syncs, self->clock()};
     if (on_disk)

@@ -37,6 +37,8 @@ struct flusher_state {
   std::vector<flush_listener_actor> askers;
   std::vector<uint64_t> wanted;
   std::vector<uint64_t> done;
+  /// The value of `disk_signals::kept_commits` before the last flush.
+  uint64_t kept_commits = 0;
   bool armed = false;
 
   static inline constexpr const char* name = "flusher";

@@ -64,7 +64,7 @@ private:
   void adopt(view_ptr next);
   /// Reads and writes rows of the system table for other actors.
   caf::result<kept_rows> read_rows(const kept_rows_query& query);
-  bool write_rows(const kept_rows& rows);
+  caf::result<bool> write_rows(const kept_rows& rows);
   /// Stops serving. True if the shutdown was recorded as clean.
   bool drain();
 
@@ -112,6 +112,7 @@ private:
                        readers_.table,
                        {context_, transaction_, durability_, metadata_,
                         records_, scheduler_, ranges_}};
+  uint64_t last_kept_commit_ = 0;
   bool closed_cleanly_ = false;
 };
 
@@ -172,10 +173,18 @@ shard_dispatcher::read_rows(const kept_rows_query& query) {
     else if (found != status::not_found)
       return caf::make_error(errc::storage_failed);
   }
-  return result;
+  if (durability_.is_flushed(last_kept_commit_))
+    return result;
+  // An actor that has restarted must not rely on a vote that may still be lost.
+  if (durability_.is_congested())
+    return caf::make_error(errc::overloaded);
+  durability_.request_flush(transaction_.sequence());
+  return after_flush(std::move(result));
 }
 
-bool shard_dispatcher::write_rows(const kept_rows& rows) {
+caf::result<bool> shard_dispatcher::write_rows(const kept_rows& rows) {
+  if (scheduler_.is_closed() || durability_.is_congested())
+    return false;
   auto write_all = [&] {
     transaction_.advance();
     auto result = status::ok;
@@ -188,9 +197,10 @@ bool shard_dispatcher::write_rows(const kept_rows& rows) {
   if (transaction_.run(write_all) != status::ok)
     return false;
   // The rows hold votes, which must be durable even if fsync is disabled.
-  context_.config.engine->sync();
-  durability_.request_flush(transaction_.sequence());
-  return true;
+  ++context_.node->disk.kept_commits;
+  last_kept_commit_ = transaction_.sequence();
+  durability_.request_flush(last_kept_commit_);
+  return after_flush(true);
 }
 
 bool shard_dispatcher::drain() {
@@ -223,7 +233,7 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
       return read_rows(query);
     },
     [this](const kept_rows& rows) {
-      return !scheduler_.is_closed() && write_rows(rows);
+      return write_rows(rows);
     },
     [this](replica_ops& ops) {
       scheduler_.enqueue(std::move(ops));

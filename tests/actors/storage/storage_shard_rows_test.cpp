@@ -15,6 +15,13 @@ struct fixture : test::shard_fixture {
     auto reply = self->request(shard, caf::infinite,
                                kept_rows{{{"vote", value}, {"epoch", "e"}}});
     sched.run();
+    // The shard leaves the sync to the flusher, and responds only afterwards.
+    if (node->disk.kept_commits > syncs) {
+      CAF_CHECK(self->mailbox().empty());
+      engine->sync();
+      ++syncs;
+      flush(flusher, flusher.wishes.size() - 1);
+    }
     auto result = false;
     reply.receive(
       [&](bool saved) {
@@ -43,6 +50,8 @@ struct fixture : test::shard_fixture {
       });
     return result;
   }
+
+  uint64_t syncs = 0;
 };
 
 } // namespace

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import time
 import unittest
 from typing import Any
 
@@ -70,6 +71,13 @@ class SickNodesTest(ProcessTest):
         self.assertEqual(named, {f":{self.cluster.redis_port(x)}" for x in ("west", "north")})
         master = self.west.run(["SENTINEL", "get-master-addr-by-name", "mymaster"])
         self.assertIn(f":{int(master[1])}", named)
+        # Storing its peers' progress must not block the node's event loop.
+        with self.cluster.connect("east") as east:
+            for _ in range(50):
+                self.assertEqual(east.run(["PING"]), "+PONG")
+                self.assertEqual(self.health("live"), 200)
+                self.write()
+                time.sleep(0.2)
         self.stall.unlink()
         self.expect_recovery()
         self.cluster.wait_for_leaders("default", "east")
