@@ -174,6 +174,14 @@ void partition_node::take_response(core::member_index from,
 void partition_node::send_batch(core::member_index to, core::batch x) {
   if (to == self_)
     return take_batch(self_, std::move(x));
+  // Any member may reach a replica that this node does not.
+  if (x.items.empty() && !x.writes && !monitor_.is_connected(to)
+      && !relays_.relay_to(to) && features_.has(core::feature::relayed_batches))
+    if (auto bridge = monitor_.connected_peer(self_, random_())) {
+      auto probe = x;
+      probe.relay = path_to(to);
+      outbox_.add(*bridge, std::move(probe));
+    }
   if (features_.has(core::feature::shared_sources))
     core::share_sources(x.items);
   // Each copy of a batch reads the term anew, after its requests have arrived.

@@ -111,6 +111,11 @@ std::vector<slot_run> partition_runs(const redis_host& host,
       if (m < host.view().members() && host.redis_port(m) != 0)
         reachable.push_back(m);
     reachable = without_sick(host, std::move(reachable));
+    // Every node routes every key, so one without a replica can step in.
+    if (host.is_sick(reachable.empty() ? host.self() : reachable.front()))
+      if (auto other = without_sick(host, redis_members(host)).front();
+          !host.is_sick(other))
+        reachable = {other};
     auto& run = result.emplace_back();
     run = {slots.first, slots.end - 1,
            reachable.empty() ? host.self() : reachable.front()};

@@ -62,6 +62,15 @@ uint64_t host_monitor::majority_ms(member_index peer,
            : last->heard_ms - last->header.majority_age_ms;
 }
 
+std::optional<member_index>
+host_monitor::connected_peer(member_index self, uint64_t random) const {
+  for (size_t i = 0; i < links_.size(); ++i)
+    if (auto m = static_cast<member_index>((random + i) % links_.size());
+        m != self && is_connected(m))
+      return m;
+  return std::nullopt;
+}
+
 void host_monitor::expect_stall(uint64_t ms) {
   stalls_until_
     = std::max(stalls_until_,

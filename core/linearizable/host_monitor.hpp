@@ -83,6 +83,9 @@ public:
   bool is_connected(member_index peer) const {
     return peer >= links_.size() || !links_[peer].state.is_down;
   }
+  /// The first connected member from a `random` one on, except `self`.
+  std::optional<member_index> connected_peer(member_index self,
+                                             uint64_t random) const;
   bool is_hidden(member_index peer) const {
     return peer < links_.size() && links_[peer].state.is_hidden;
   }

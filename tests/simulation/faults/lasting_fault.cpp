@@ -3,16 +3,18 @@
 #include "covey/actors/linearizable/partition_helper.hpp"
 #include "covey/actors/node/disk_jobs.hpp"
 
+#include <algorithm>
 #include <array>
+#include <numeric>
 
 namespace covey::simulation {
 
 namespace {
 
 constexpr std::array<const char*, lasting_fault::kinds> lasting_fault_names{
-  "hung syncs",          "slow syncs",         "hung reads",      "slow reads",
-  "slow network",        "a slow processor",   "a flapping line", "a cut line",
-  "a cut outgoing line", "a cut incoming line"};
+  "hung syncs",          "slow syncs",          "hung reads",      "slow reads",
+  "slow network",        "a slow processor",    "a flapping line", "a cut line",
+  "a cut outgoing line", "a cut incoming line", "a bridged cut"};
 
 std::chrono::milliseconds between_ms(sim_net& net, uint64_t least,
                                      uint64_t most) {
@@ -50,6 +52,16 @@ lasting_fault::lasting_fault(sim_net& net, sim_cluster& cluster, kind what,
     net.cut(victim, peer_);
   if (what == kind::cut_line || what == kind::cut_incoming)
     net.cut(peer_, victim);
+  if (what == kind::bridged_cut) {
+    std::vector<host> order(cluster.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::shuffle(order.begin(), order.end(), net.random());
+    for (auto near : {order.at(0), order.at(1)})
+      for (auto far : {order.at(2), order.at(3)}) {
+        net.cut(near, far);
+        net.cut(far, near);
+      }
+  }
   if (what == kind::slow_processor || what == kind::flapping)
     next_interruption_ = net.now();
   // The round trip stays below the timeout of the links.
@@ -124,8 +136,10 @@ void lasting_fault::end() {
 }
 
 std::string lasting_fault::describe() const {
-  return std::string{lasting_fault_names.at(static_cast<size_t>(what_))}
-         + " at node " + std::to_string(victim_)
+  std::string name = lasting_fault_names.at(static_cast<size_t>(what_));
+  if (what_ == kind::bridged_cut)
+    return name;
+  return name + " at node " + std::to_string(victim_)
          + (spares_victim() ? " with node " + std::to_string(peer_) : "");
 }
 

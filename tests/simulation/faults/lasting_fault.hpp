@@ -20,8 +20,10 @@ public:
     cut_line,
     cut_outgoing,
     cut_incoming,
+    /// Of five nodes, two are cut from two others, and the fifth reaches all.
+    bridged_cut,
   };
-  static constexpr uint64_t kinds = 10;
+  static constexpr uint64_t kinds = 11;
 
   /// The network and the cluster outlive this object.
   lasting_fault(sim_net& net, sim_cluster& cluster, kind what, host victim);
@@ -33,7 +35,7 @@ public:
   void run_for(std::chrono::milliseconds duration);
   void end();
 
-  /// Only a line is broken, so the victim must serve its clients too.
+  /// Only lines are broken, so the victim must serve its clients too.
   bool spares_victim() const {
     return what_ >= kind::cut_line;
   }

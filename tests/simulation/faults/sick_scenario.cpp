@@ -25,7 +25,8 @@ cluster_options draw_sick_cluster(sim_net& net, const scenario_options& options,
                                   lasting_fault::kind fault) {
   cluster_options result;
   result.planted = options.planted;
-  result.shape = make_layout(net.chance(70) ? 3 : 5, false, false);
+  auto is_small = fault != lasting_fault::kind::bridged_cut && net.chance(70);
+  result.shape = make_layout(is_small ? 3 : 5, false, false);
   result.max_workers = net.chance(50) ? 1 : 3;
   result.is_upgraded = true;
   result.has_tiny_pieces = net.chance(25);
@@ -106,6 +107,9 @@ private:
   /// Makes one attempt at a write and a read in each keyspace.
   void probe(host via, const std::shared_ptr<phase>& out) {
     for (std::string keyspace : {probed_keyspace, lww_keyspace}) {
+      // Leaderless requests are not relayed.
+      if (keyspace == lww_keyspace && kind_ == lasting_fault::kind::bridged_cut)
+        continue;
       auto key = "probe" + std::to_string(net_.random()() % 64);
       auto value = "probe " + std::to_string(++probes_);
       auto note

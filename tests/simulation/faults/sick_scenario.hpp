@@ -7,7 +7,7 @@
 
 namespace covey::simulation {
 
-/// The seed's last digit selects the kind of `lasting_fault`. Transactions run
+/// Consecutive seeds go through the kinds of `lasting_fault`. Transactions run
 /// through all nodes meanwhile, and must be strictly serializable.
 scenario_result run_sick_scenario(caf::actor_system& sys, sim_net& net,
                                   const scenario_options& options);
