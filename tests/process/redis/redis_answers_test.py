@@ -144,7 +144,8 @@ class RedisAnswersTest(RedisCase):
         with self.assertRaisesRegex(redis.ResponseError, "Invalid number of arguments"):
             client.execute_command(keys, "EVAL", "return 1")
         with self.assertRaisesRegex(redis.ResponseError, "executed, but its reply is too large"):
-            client.eval("local t = {} for i = 1, 150000 do t[i] = 1 end return t", 0)
+            client.eval("local t = {} for i = 1, 500 do t[i] = ARGV[1] end return t", 0,
+                        "x" * 40_000)
         with self.assertRaisesRegex(redis.ResponseError, "key is too large.* 5000 bytes"):
             client.set("k" * 5000, 1)
 
