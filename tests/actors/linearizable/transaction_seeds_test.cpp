@@ -193,7 +193,8 @@ CAF_TEST(the feed has one record for each write of a transaction) {
       return seed % 2 == 1;
     },
     true);
-  CAF_CHECK_GREATER(counts["spanning writes"], 200U);
+  CAF_CHECK_GREATER(counts["spanning writes"],
+                    covey::test::samples_cases ? 0U : 200U);
 }
 
 CAF_TEST(a follower that has read a silent feed continues across its merge) {
