@@ -77,6 +77,11 @@ public:
       cluster_.nodes[i].hears_epochs = true;
       if (!cluster_.is_up(i) && cluster_.is_member(i) && i != lost_)
         cluster_.start(i);
+      // A disk error that no operation has met yet would strike later.
+      if (cluster_.is_up(i)) {
+        cluster_.nodes[i].engine->fail_commits(0);
+        cluster_.nodes[i].engine->fail_reads(0);
+      }
     }
   }
 

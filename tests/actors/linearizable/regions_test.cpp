@@ -474,7 +474,7 @@ CAF_TEST(a leader is elected although a sync outlasts the election timeout) {
     for (auto end_ms = x.now_ms + 8 * sync_ms; x.now_ms < end_ms; x.step())
       for (node_index i = 0; i < 5; ++i)
         x.nodes[i].is_sync_stalled
-          = (x.now_ms + 100 * i) % sync_ms >= x.step_ms;
+          = (x.now_ms + 100UL * i) % sync_ms >= x.step_ms;
     CAF_REQUIRE(x.leader_of("k").has_value());
     CAF_CHECK_LESS_OR_EQUAL(x.term(), term + 2);
   }
