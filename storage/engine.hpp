@@ -207,6 +207,11 @@ public:
   /// True when free space is below the configured floor: writes are to be
   /// refused. Cheap enough for once a second, not for every request.
   virtual bool disk_is_full() = 0;
+  /// Whether sessions now refuse transactions that do not make room, because
+  /// some thread has found the disk full. Cheap enough for every batch.
+  virtual bool is_known_full() const {
+    return false;
+  }
 
   /// Whether so little of the reserve was left at the last `disk_is_full` that
   /// only writes that free space should use it.

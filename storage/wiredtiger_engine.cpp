@@ -196,6 +196,10 @@ public:
     return full;
   }
 
+  bool is_known_full() const override {
+    return connection_->disk_full;
+  }
+
   uint64_t disk_room() const override {
     return disk_room_;
   }

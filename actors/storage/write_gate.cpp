@@ -18,7 +18,10 @@ write_gate::write_gate(const shard_context& context, record_store& records)
 void write_gate::tick() {
   if (ticks_++ % ticks_per_disk_check != 0)
     return;
-  auto full = context_.config.engine->disk_is_full();
+  set_full(context_.config.engine->disk_is_full());
+}
+
+void write_gate::set_full(bool full) {
   if (full && !disk_full_)
     context_.node->log->warn("storage-shard {} refuses writes because the disk "
                              "is nearly full; free some space or add a node",
@@ -34,6 +37,10 @@ void write_gate::tick() {
 
 void write_gate::admit(std::vector<located_op>& batch, uint64_t unflushed_bytes,
                        answer_groups& ready) {
+  // Another shard may have found it out first. The engine would then refuse
+  // this shard's deletes too, unless they are marked as making room.
+  if (!disk_full_ && context_.config.engine->is_known_full())
+    set_full(true);
   if (unflushed_bytes > context_.config.max_unflushed_bytes) {
     for (const auto& request : batch)
       ready.add(

@@ -37,6 +37,7 @@ public:
   void succeeded();
 
 private:
+  void set_full(bool full);
   /// Reads the stored record if the result depends on it.
   core::space_use space_use_of(const located_op& at);
   /// Logs the first of a series of rejections.

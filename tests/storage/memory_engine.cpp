@@ -304,6 +304,11 @@ bool memory_engine::disk_is_full() {
   return state.disk_full || state.excess_bytes > 0;
 }
 
+bool memory_engine::is_known_full() const {
+  guard lock{impl_->state->mutex};
+  return impl_->state->excess_bytes != 0;
+}
+
 bool memory_engine::reserve_is_low() const {
   guard lock{impl_->state->mutex};
   return impl_->state->used_reserve() > impl_->state->disk->reserve / 2;

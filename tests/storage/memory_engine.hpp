@@ -45,6 +45,7 @@ public:
   bool has_sorted_runs() const override;
   uint32_t shards() const override;
   bool disk_is_full() override;
+  bool is_known_full() const override;
   bool reserve_is_low() const override;
   void checkpoint() override;
   statistics read_statistics() override;

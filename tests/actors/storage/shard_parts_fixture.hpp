@@ -96,7 +96,9 @@ struct shard_parts_fixture : node_fixture {
     return result;
   }
 
-  storage::memory_engine engine{std::make_shared<storage::memory_disk>()};
+  std::shared_ptr<storage::memory_disk> disk
+    = std::make_shared<storage::memory_disk>();
+  storage::memory_engine engine{disk};
   shard_context context = make_context();
   arrivals kept{context};
   shard_transaction transaction{engine.open_session(), 0};

@@ -25,6 +25,19 @@ CAF_TEST(a full disk admits deletes but not values until it has space) {
   CAF_CHECK(!gate.disk_is_full() && !node->disk.full);
 }
 
+CAF_TEST(a delete makes room as soon as another shard finds the disk full) {
+  CAF_REQUIRE(store(key_of("stored"), record_of("v")) == status::ok);
+  write_gate gate{context, records};
+  CAF_REQUIRE(!gate.disk_is_full());
+  disk->capacity = 0;
+  CAF_REQUIRE(engine.disk_is_full());
+  std::vector batch{located(replica_verb::write, "value", encoded("v")),
+                    located(replica_verb::write, "delete", encoded(""))};
+  gate.admit(batch, 0, ready);
+  CAF_CHECK_EQUAL(batch.at(0).op.key, "delete");
+  CAF_CHECK(gate.disk_is_full());
+}
+
 CAF_TEST(a full disk admits what adds no value and what a read waits for) {
   CAF_REQUIRE(store(key_of("stored"), record_of("v")) == status::ok);
   engine.set_disk_full(true);

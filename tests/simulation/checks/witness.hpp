@@ -95,6 +95,9 @@ public:
   bool reserve_is_low() const override {
     return inner_.reserve_is_low();
   }
+  bool is_known_full() const override {
+    return inner_.is_known_full();
+  }
   bool disk_is_full() override {
     return inner_.disk_is_full();
   }
