@@ -229,6 +229,7 @@ if(NOT COVEY_CLIENT_ONLY)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS storage/*.cpp)
   covey_library(storage ${sources} LINKS covey_core ${WIREDTIGER})
+  target_link_options(covey_storage INTERFACE -Wl,--export-dynamic-symbol=covey_set_file_system)
   target_include_directories(covey_storage SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
 endif()
 

@@ -45,6 +45,8 @@ std::string refusal(const caller& by, cluster_role needed) {
 }
 
 std::string refusal(const caller& by, const wire::StatusRequest& in) {
+  if (in.compact())
+    return refusal(by, cluster_role::admin);
   // The record silences an alert, so only a user who could have made the
   // backup may send it.
   if (in.has_completed_backup() && in.completed_backup().cluster_id() == 0)

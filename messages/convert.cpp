@@ -77,7 +77,7 @@ bool read_body(const wire::ReplicaRequest& in, core::shared_bytes record,
     case replica_verb::scan:
       out.body
         = replica_scan{std::move(record), static_cast<uint16_t>(in.last_slot()),
-                       in.max_bytes(), in.types_only()};
+                       in.max_bytes(), in.types_only(), in.for_repair()};
       break;
     case replica_verb::hint:
       out.body = replica_hint{{{in.hint_for_high(), in.hint_for_low()}},
@@ -428,6 +428,7 @@ void to_wire_without_record(const replica_op& op, wire::ReplicaRequest& out) {
     out.set_last_slot(scan->last_slot);
     out.set_max_bytes(scan->max_bytes);
     out.set_types_only(scan->types_only);
+    out.set_for_repair(scan->for_repair);
   } else if (const auto* hint = op.find<replica_hint>()) {
     out.set_hint_for_high(hint->hint_for.high);
     out.set_hint_for_low(hint->hint_for.low);

@@ -86,6 +86,8 @@ using storage_shard_actor = row_keeper_actor::extend<
   // is more to delete, or if this node is a home of the slot.
   caf::replies_to<held_slots_query>::with<held_slots>,
   caf::replies_to<slot_removal>::with<bool>,
+  // The key up to which the patch was applied; empty if it was not.
+  caf::replies_to<record_patch>::with<std::string>,
   // Below these the slots' records may be purged.
   caf::reacts_to<watermark_list>,
   // As tree_source_actor.
@@ -392,6 +394,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::comparison_asker_actor)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::held_slots_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::held_slots)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::slot_removal)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::record_patch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::roots_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::roots_page)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::leaves_query)

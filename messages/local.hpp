@@ -16,6 +16,7 @@
 #include "covey/messages/replica_operations.hpp"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -62,7 +63,8 @@ struct replica_answer {
   std::vector<core::executed_request> known_requests;
   // committed only: the version that the put was given.
   core::dot dot;
-  /// With ballot_too_low: the ballot to exceed.
+  /// With ballot_too_low: the ballot to exceed. With a page for a repair: the
+  /// purge watermark of its slot.
   uint64_t stamp = 0;
   /// digest: core::version_hash of the record.
   uint64_t digest = 0;
@@ -218,6 +220,23 @@ struct held_slots {
 struct slot_removal {
   uint32_t group = 0;
   uint16_t slot = 0;
+};
+
+/// What the other replicas have of a damaged range of a shard's table.
+struct record_patch {
+  /// Storage keys. `to` is not included.
+  std::string from;
+  std::string to;
+  /// As in storage::damaged_range.
+  uint64_t damage_number = 0;
+  /// False if the range may have had other records, which are lost.
+  bool is_complete = false;
+  /// The highest purge watermark of the slot among the other replicas.
+  uint64_t watermark_ms = 0;
+  /// Purging relies on a bound for how late a record can be stored.
+  uint64_t deadline_us = 0;
+  /// By storage key.
+  std::map<std::string, std::string> records;
 };
 
 /// A watermark that was proven for a slot (core/leaderless/repair/purge.hpp).

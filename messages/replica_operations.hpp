@@ -57,6 +57,8 @@ struct replica_scan {
   uint32_t max_bytes = 0;
   /// Each value may be replaced by an empty one of its Redis type.
   bool types_only = false;
+  /// Returns a core::range_page of one slot, which starts at the key itself.
+  bool for_repair = false;
 };
 
 /// A client's write, which the coordinator's own shard commits first.

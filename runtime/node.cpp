@@ -300,6 +300,11 @@ void node::impl::start_actors(node_events events,
   options.shard.row_cache_bytes
     = (row_cache_mb(config) << 20) / config.storage.shards;
   options.reader.begin = lower_priority_of_thread;
+  options.admin.erasure = directory->engine().erasure();
+  // The session sweeper may need three of its periods.
+  options.admin.result_retention_s
+    = 3 * options.partitions.partitions.replicas.execution.request_retention_ms
+      / 1000;
   options.flusher.engine = &directory->engine();
   options.flusher.flushed = [this](const std::vector<uint64_t>& sequences) {
     directory->note_flushed(sequences, steady_ms());

@@ -233,6 +233,7 @@ public:
     with.replicas = servers_.replicas;
     with.repairs = repairs_;
     with.keeper = keeper_;
+    with.engine = options_.shard.engine;
     return mover_ = sys_.spawn(slot_mover, options_.moves, node_, with);
   }
 

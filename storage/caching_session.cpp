@@ -34,6 +34,14 @@ public:
   void release_files() override {
     inner_->release_files();
   }
+  void skip_damage(bool skips) override {
+    inner_->skip_damage(skips);
+  }
+  void mark_damage(table_id table, const damaged_range& x) override {
+    // The cache may have the last copy of a row that the table has lost.
+    rows_.clear();
+    inner_->mark_damage(table, x);
+  }
 
   status get(table_id table, std::string_view key,
              std::string_view& value) override {

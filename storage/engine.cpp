@@ -12,6 +12,10 @@ const char* to_string(status x) {
       return "disk_full";
     case status::failed:
       return "failed";
+    case status::damaged:
+      return "damaged";
+    case status::lost:
+      return "lost";
   }
   return "invalid";
 }

@@ -26,9 +26,38 @@ enum class status : uint8_t {
   /// The disk failed this call, or a page is damaged. The transaction must be
   /// rolled back; the caller refuses the request and does not retry.
   failed = 3,
+  /// The read needs rows of a damaged block, which `engine::damaged_rows` now
+  /// lists. Other rows can still be read and written.
+  damaged = 4,
+  /// The same, and no replica has been able to supply those rows.
+  lost = 5,
 };
 
 const char* to_string(status x);
+
+inline bool is_damage(status x) {
+  return x == status::damaged || x == status::lost;
+}
+
+enum class damage_state : uint8_t {
+  /// Reads return `status::damaged`.
+  found,
+  /// Reads return `status::lost`.
+  lost,
+  /// The table is correct without the damaged blocks, so reads skip them.
+  repaired,
+};
+
+/// The keys that damaged blocks of sorted runs may have held. The engine keeps
+/// this only in memory, and finds the damage again after a restart.
+struct damaged_range {
+  std::string from;
+  /// Not included.
+  std::string to;
+  damage_state state = damage_state::found;
+  /// Damage that was found later has a higher number.
+  uint64_t number = 0;
+};
 
 /// Tables of an engine: 0 to shards-1 hold records, `system_table` the rest.
 using table_id = uint32_t;
@@ -155,7 +184,16 @@ public:
   virtual status save_unlogged_rows() {
     return status::ok;
   }
+
+  /// While set, `scan` skips damaged blocks. It may then miss rows, and visit
+  /// rows that were replaced or deleted.
+  virtual void skip_damage(bool) {}
+  /// Gives `x.state` to the unrepaired damage within the range, unless that was
+  /// found after `x.number`.
+  virtual void mark_damage(table_id, const damaged_range& /*x*/) {}
 };
+
+class erasure_control;
 
 /// The store of one node. Sessions may be used from different threads, each
 /// from one at a time; `flush` may run beside them.
@@ -223,6 +261,20 @@ public:
   /// would count as full. UINT64_MAX if that is unknown.
   virtual uint64_t disk_room() const {
     return UINT64_MAX;
+  }
+
+  /// The unrepaired ranges, ordered by their first keys. They may overlap.
+  /// Cheap while the store has had no damage.
+  virtual std::vector<damaged_range> damaged_rows(table_id) const {
+    return {};
+  }
+  /// Counts as an error of a file, so that the whole node is rebuilt if the
+  /// calls continue.
+  virtual void report_unrepairable_damage() {}
+
+  /// Null if the engine leaves no deleted data in files.
+  virtual erasure_control* erasure() {
+    return nullptr;
   }
 
   /// Writes a checkpoint, so that a restart has little to recover.

@@ -5,6 +5,7 @@
 #include "covey/storage/member_file.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <vector>
@@ -51,13 +52,21 @@ fs::path plain_path(const std::string& directory) {
   return result.has_filename() ? result : result.parent_path();
 }
 
-size_t count_names(const fs::path& directory, const std::string& start) {
-  size_t result = 0;
+void add_copies(const fs::path& directory, const std::string& start,
+                std::vector<set_aside_copy>& out) {
   std::error_code code;
   for (fs::directory_iterator i{directory, code}, end; i != end;
-       i.increment(code))
-    result += i->path().filename().string().rfind(start, 0) == 0 ? 1 : 0;
-  return result;
+       i.increment(code)) {
+    auto name = i->path().filename().string();
+    if (name.rfind(start, 0) != 0)
+      continue;
+    uint64_t number = 0;
+    const auto* last = name.data() + name.size();
+    auto parsed = std::from_chars(name.data() + start.size(), last, number);
+    out.push_back({i->path().string(), std::nullopt});
+    if (parsed.ec == std::errc{} && parsed.ptr == last)
+      out.back().moved_s = number;
+  }
 }
 
 } // namespace
@@ -70,11 +79,13 @@ bool is_unused(const std::string& directory) {
   return true;
 }
 
-size_t count_set_aside(const std::string& directory) {
+std::vector<set_aside_copy> list_set_aside(const std::string& directory) {
   auto plain = plain_path(directory);
-  return count_names(plain, std::string{prefix})
-         + count_names(plain.has_parent_path() ? plain.parent_path() : ".",
-                       plain.filename().string() + "." + std::string{prefix});
+  std::vector<set_aside_copy> result;
+  add_copies(plain, std::string{prefix}, result);
+  add_copies(plain.has_parent_path() ? plain.parent_path() : ".",
+             plain.filename().string() + "." + std::string{prefix}, result);
+  return result;
 }
 
 std::string set_aside(const std::string& directory, uint64_t now_s,

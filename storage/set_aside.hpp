@@ -5,7 +5,9 @@
 #include "covey/storage/failure.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace covey::storage {
 
@@ -17,8 +19,18 @@ inline constexpr const char* doubt_file = "DOUBT";
 /// True if `directory` is missing, or nothing of a store was ever in it.
 bool is_unused(const std::string& directory);
 
-/// How many directories that `set_aside` made of `directory` still exist.
-size_t count_set_aside(const std::string& directory);
+struct set_aside_copy {
+  std::string path;
+  /// Seconds since 1970. Nothing if someone has added to the name.
+  std::optional<uint64_t> moved_s;
+};
+
+/// The directories that `set_aside` made of `directory` and that still exist.
+std::vector<set_aside_copy> list_set_aside(const std::string& directory);
+
+inline size_t count_set_aside(const std::string& directory) {
+  return list_set_aside(directory).size();
+}
 
 /// Moves what is in `directory` away, deleting nothing: to "DIRECTORY.lost-N",
 /// or, where the directory itself cannot be moved (it is a link or a mount

@@ -1,5 +1,7 @@
 #include "covey/storage/wiredtiger_config.hpp"
 
+#include "covey/storage/wiredtiger_file_system.hpp"
+
 #include <wiredtiger.h>
 
 #include <algorithm>
@@ -102,27 +104,36 @@ std::string connection_config(const wiredtiger_options& options) {
   auto sessions = 256 + 3 * options.shards + 64 * 17;
   // recover=on and log=(enabled=true) are the defaults we cannot live without:
   // one open without the log loses what was not checkpointed, for good.
-  auto result = "create,session_max=" + std::to_string(sessions)
-                + ",cache_size=" + std::to_string(wiredtiger_cache_mb(options))
-                + "MB,eviction=(threads_min=1,threads_max=2)"
-                  // Mapped pages are read without verifying their checksums.
-                  ",mmap=false"
-                  // A page is reconciled once for many writes to it:
-                  // docs/internals/adr/0002.
-                  ",eviction_dirty_target=60,eviction_dirty_trigger=80"
-                  // fsync then has no metadata of the log file to write.
-                  ",log=(enabled=true,archive=true,prealloc=true,zero_fill=true"
-                  ",recover=on,file_max="
-                + std::to_string(options.log_file_mb)
-                + "MB),transaction_sync=(enabled=false,method=fsync)"
-                  ",checkpoint=(wait="
-                + std::to_string(options.checkpoint_interval_s)
-                + ",log_size=" + std::to_string(options.checkpoint_log_mb)
-                + "MB),statistics=(fast),file_manager=(close_idle_time=600"
-                  // The sweep frees the cached pages of dropped commit logs.
-                  ",close_scan_interval=2)";
+  auto result
+    = "create,config_base=false,session_max=" + std::to_string(sessions)
+      + ",cache_size=" + std::to_string(wiredtiger_cache_mb(options))
+      + "MB,eviction=(threads_min=1,threads_max=2)"
+        // Mapped pages are read without verifying their checksums.
+        ",mmap=false"
+        // A page is reconciled once for many writes to it:
+        // docs/internals/adr/0002.
+        ",eviction_dirty_target=60,eviction_dirty_trigger=80"
+        // fsync then has no metadata of the log file to write.
+        ",log=(enabled=true,archive=true,prealloc=true,zero_fill=true"
+        ",recover=on,file_max="
+      + std::to_string(options.log_file_mb)
+      + "MB),transaction_sync=(enabled=false,method=fsync)"
+        ",checkpoint=(wait="
+      + std::to_string(options.checkpoint_interval_s)
+      + ",log_size=" + std::to_string(options.checkpoint_log_mb)
+      + "MB),statistics=(fast),file_manager=(close_idle_time=600"
+        // The sweep frees the cached pages of dropped commit logs.
+        ",close_scan_interval=2)";
+  result += std::string{",extensions=["} + wiredtiger_file_system::extension;
   if (options.compressor != compression::none)
-    result += ",extensions=[\"" + extension_path(options.compressor) + "\"]";
+    result += ",\"" + extension_path(options.compressor) + '"';
+  return result + "]";
+}
+
+std::string config_for_tools(const wiredtiger_options& options) {
+  std::string result = "log=(enabled=true)\n";
+  if (options.compressor != compression::none)
+    result += "extensions=[\"" + extension_path(options.compressor) + "\"]\n";
   return result;
 }
 

@@ -26,4 +26,8 @@ std::string connection_config(const wiredtiger_options& options);
 /// For WT_SESSION::create.
 std::string table_config(const wiredtiger_options& options, table_id table);
 
+/// The content of WiredTiger.basecfg: what another program needs to open the
+/// store without losing its log.
+std::string config_for_tools(const wiredtiger_options& options);
+
 } // namespace covey::storage

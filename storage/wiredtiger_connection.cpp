@@ -134,14 +134,17 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
     new wiredtiger_connection(options)};
   auto free = free_bytes(options.directory).value_or(0);
   auto enough = enough_to_start(options);
-  auto config = connection_config(options);
-  // That file only repeats the settings for other tools, so its damage must not
-  // matter.
-  if (file_exists(options.directory + "/WiredTiger.basecfg"))
-    config += ",config_base=false";
-  int code = open_or_die(options.directory, &result->handler_.base, config,
-                         &result->connection_, *result);
+  result->file_system.offer();
+  int code
+    = open_or_die(options.directory, &result->handler_.base,
+                  connection_config(options), &result->connection_, *result);
   if (code == 0) {
+    // Only other programs read that file, so its damage does not matter.
+    if (auto path = options.directory + "/WiredTiger.basecfg";
+        !file_exists(path)) {
+      failure ignored;
+      replace_file(path, config_for_tools(options), ignored);
+    }
     // A full disk is the reason of the panic that follows it.
     if (!result->found_no_space()) {
       std::lock_guard<std::mutex> lock{result->mutex_};
@@ -157,7 +160,11 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
 }
 
 wiredtiger_connection::wiredtiger_connection(const wiredtiger_options& options)
-  : options_(options), handler_{{&on_error, &on_message, nullptr, nullptr},
+  : file_system([this](int code, const std::string& line) {
+      complain(code, line);
+    }),
+    files(options.directory, file_system.report),
+    options_(options), handler_{{&on_error, &on_message, nullptr, nullptr},
                                 this} {}
 
 wiredtiger_connection::~wiredtiger_connection() {
@@ -308,12 +315,18 @@ failure wiredtiger_connection::explain(const std::string& what,
 
 int wiredtiger_connection::on_error(WT_EVENT_HANDLER* handler, WT_SESSION*,
                                     int code, const char* message) {
-  reinterpret_cast<event_handler*>(handler)->owner->complain(
-    code, strip_prefix(message));
+  // The file system has reported a bad block. The dump of any other bad block
+  // has users' values in it.
+  if (code != bad_block_error
+      && std::string_view{message}.find("}: (chunk ") == std::string_view::npos)
+    reinterpret_cast<event_handler*>(handler)->owner->complain(
+      code, strip_prefix(message));
   return 0;
 }
 
 void wiredtiger_connection::complain(int code, const std::string& line) {
+  if (code == bad_block_error)
+    return log(line + "; its rows will be fetched from another replica", true);
   // Recovery gets over some damage, such as a torn log, and reports the rest.
   if (options_.failures
       && (is_io_error(code) || (serving_ && proves_damage(code, line))))

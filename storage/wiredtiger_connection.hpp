@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include "covey/storage/file_creator.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger_file_system.hpp"
 
 #include <wiredtiger.h>
 
@@ -58,6 +60,10 @@ public:
   std::string reason(int code) const;
   /// While opening: why `what` came to `code`.
   failure explain(const std::string& what, int code) const;
+
+  wiredtiger_file_system file_system;
+  /// For the files of sorted runs.
+  file_creator files;
 
   /// Set by a call that found no space or by `engine::disk_is_full`, which
   /// alone clears it. Writes are refused while it is true.

@@ -2,22 +2,6 @@
 
 namespace covey::storage {
 
-int visit_metadata(WT_SESSION* session,
-                   const std::function<void(const std::string&)>& visit) {
-  WT_CURSOR* cursor = nullptr;
-  int code
-    = session->open_cursor(session, "metadata:", nullptr, nullptr, &cursor);
-  while (code == 0 && (code = cursor->next(cursor)) == 0) {
-    const char* uri = nullptr;
-    code = cursor->get_key(cursor, &uri);
-    if (code == 0)
-      visit(uri);
-  }
-  if (cursor != nullptr)
-    cursor->close(cursor);
-  return code == WT_NOTFOUND ? 0 : code;
-}
-
 bool wiredtiger_cursor::find(std::string_view key) {
   if (error_ != 0)
     return false;

@@ -4,7 +4,6 @@
 
 #include <wiredtiger.h>
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -32,10 +31,6 @@ inline int seek(WT_CURSOR* cursor, std::string_view from) {
   int code = cursor->search_near(cursor, &order);
   return code == 0 && order < 0 ? cursor->next(cursor) : code;
 }
-
-/// Calls `visit` with the URI of every object in WiredTiger's metadata.
-int visit_metadata(WT_SESSION* session,
-                   const std::function<void(const std::string&)>& visit);
 
 /// WiredTiger caches closed cursors, so opening one again is cheap, and unlike
 /// a cursor that stays open it does not prevent dropping the file.

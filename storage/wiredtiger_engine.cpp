@@ -2,15 +2,18 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/storage/cached_files.hpp"
+#include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
 #include "covey/storage/runs/row_store.hpp"
 #include "covey/storage/tree_shrinker.hpp"
+#include "covey/storage/upkeep/store_upkeep.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_connection.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_file_watch.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/wiredtiger_metadata.hpp"
 #include "covey/storage/wiredtiger_session.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
 
@@ -64,6 +67,7 @@ public:
   }
 
   ~wiredtiger_engine() override {
+    upkeep_.reset();
     saver_.stop();
     rows_.reset();
     runs_.reset();
@@ -119,6 +123,16 @@ public:
                        false);
     if (runs_ && options_.compacts)
       runs_->start_threads();
+    auto list_trees = [this] {
+      auto result = data_tables();
+      result.push_back(system_table);
+      return result;
+    };
+    if (options_.compacts)
+      upkeep_ = std::make_unique<store_upkeep>(
+        upkeep_context{options_, *connection_, runs_.get(), list_trees, [this] {
+                         sync();
+                       }});
     saver_.start("covey.trees", [this] {
       save_and_shrink();
       return rows_ && options_.compacts && has_partition_tables_
@@ -208,6 +222,25 @@ public:
     return reserve_is_low_;
   }
 
+  std::vector<damaged_range> damaged_rows(table_id id) const override {
+    if (runs_ && segment_damage::latest_number() != 0)
+      for (const auto* table : runs_->all_tables())
+        if (table->id() == id)
+          return table->view()->runs->unrepaired_damage();
+    return {};
+  }
+
+  void report_unrepairable_damage() override {
+    if (options_.failures)
+      options_.failures->note(WT_ERROR,
+                              "a damaged block cannot be repaired by itself "
+                              "until the upgrade is finished");
+  }
+
+  erasure_control* erasure() override {
+    return upkeep_.get();
+  }
+
   void checkpoint() override {
     std::lock_guard<std::mutex> lock{checkpoint_mutex_};
     int code = checkpoint_session_->checkpoint(checkpoint_session_, nullptr);
@@ -232,7 +265,18 @@ public:
       runs_->add_statistics(result);
       result.emplace_back("unconverted_row_bytes", rows_->unconverted_bytes());
       result.emplace_back("conversion_blocked", rows_->is_blocked() ? 1 : 0);
+      uint64_t damaged = 0;
+      uint64_t lost = 0;
+      for (const auto* table : runs_->all_tables())
+        for (const auto& range : damaged_rows(table->id())) {
+          ++damaged;
+          lost += range.state == damage_state::lost ? 1 : 0;
+        }
+      result.emplace_back("damaged_ranges", damaged);
+      result.emplace_back("lost_ranges", lost);
     }
+    if (upkeep_)
+      upkeep_->add_statistics(result);
     return result;
   }
 
@@ -329,31 +373,29 @@ private:
     // A power cut can leave a new table without its column group, which
     // creating the table again does not add.
     auto group = "colgroup:" + table_name(table);
-    bool has_group = false;
-    int code = visit_metadata(upkeep_session_, [&](const std::string& uri) {
-      has_group = has_group || uri == group;
-    });
-    return code != 0 || has_group ? code : create(group);
+    std::string found;
+    int code = read_metadata(upkeep_session_, group, found);
+    return code == WT_NOTFOUND ? create(group) : code;
   }
 
   /// LSM trees make a missing file anew, empty, when they are opened: so
   /// compare WiredTiger's list with the directory before.
   failure find_missing_file() {
-    constexpr std::string_view scheme = "file:";
     failure error;
-    int code = visit_metadata(upkeep_session_, [&](const std::string& uri) {
-      if (!error.empty() || uri.rfind(scheme, 0) != 0)
-        return;
-      auto path = options_.directory + "/" + uri.substr(scheme.size());
-      if (!file_exists(path))
-        error = {failure_kind::damage, path + " is missing"};
-      // The old tables of a store that is being converted are stale.
-      else if (!has_sorted_runs() && uri.rfind("file:log.", 0) == 0)
-        error = options_.directory
-                + " has sorted runs, but its LAYOUT file does not say so: "
-                  "recreate the file as described in "
-                  "docs/internals/format/keys.md";
-    });
+    int code = visit_metadata(
+      upkeep_session_, [&](const std::string& uri, std::string_view) {
+        if (!error.empty() || uri.rfind(file_scheme, 0) != 0)
+          return;
+        auto path = options_.directory + "/" + uri.substr(file_scheme.size());
+        if (!file_exists(path))
+          error = {failure_kind::damage, path + " is missing"};
+        // The old tables of a store that is being converted are stale.
+        else if (!has_sorted_runs() && uri.rfind("file:log.", 0) == 0)
+          error = options_.directory
+                  + " has sorted runs, but its LAYOUT file does not say so: "
+                    "recreate the file as described in "
+                    "docs/internals/format/keys.md";
+      });
     if (code != 0)
       error = connection_->explain(
         "the list of files in " + options_.directory + " cannot be read", code);
@@ -426,7 +468,38 @@ private:
   std::unique_ptr<run_store> runs_;
   /// Exists with `runs_`.
   std::unique_ptr<row_store> rows_;
+  /// Null unless `options_.compacts`.
+  std::unique_ptr<store_upkeep> upkeep_;
 };
+
+/// Opens the connection a second time if its files have got new IDs.
+std::unique_ptr<wiredtiger_connection>
+open_with_file_ids(const wiredtiger_options& options, failure& error) {
+  for (int attempt = 1;; ++attempt) {
+    auto result = wiredtiger_connection::open(options, error);
+    if (!result || options.type != table_type::runs || !options.compacts)
+      return result;
+    auto* session = result->open_session();
+    COVEY_CHECK(session != nullptr);
+    auto must_reopen = result->files.prepare(session);
+    if (!result->panicked())
+      session->close(session, nullptr);
+    if (!result->panicked() && !must_reopen)
+      return result;
+    if (result->panicked() || attempt == 2) {
+      error = result->explain("the files of the store in " + options.directory
+                                + " cannot be given their IDs",
+                              EIO);
+      // Closing it might hang, and its threads still run: leave it in memory.
+      if (result->panicked())
+        static_cast<void>(result.release());
+      return nullptr;
+    }
+    result->log("the files of the store in " + options.directory
+                  + " have got lower IDs, so later starts need less memory",
+                false);
+  }
+}
 
 } // namespace
 
@@ -442,7 +515,7 @@ std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& requested,
   auto state = prepare_store(options, error);
   if (!state)
     return nullptr;
-  auto connection = wiredtiger_connection::open(options, error);
+  auto connection = open_with_file_ids(options, error);
   if (!connection)
     return nullptr;
   const auto& events = *connection;

@@ -55,6 +55,11 @@ struct wiredtiger_options {
   /// what it covers survives the death of the process, but the death of the
   /// machine costs up to the last second.
   bool fsync = true;
+  /// All stored data is read within this time. 0: never.
+  uint64_t scrub_interval_s = 0;
+  /// Deleted data leaves the files within this time, if the owner follows
+  /// `erasure_progress::is_due`. 0: an erasure is never due.
+  uint64_t erase_interval_s = 0;
   /// Called once while the store is opened, before any file of sorted runs is
   /// merged or removed. It may read the system table. A failure is returned by
   /// `open_wiredtiger`.
@@ -72,7 +77,8 @@ struct wiredtiger_options {
 ///
 /// When WiredTiger panics later the line is logged and the process ends at once
 /// with exit code 70 (EX_SOFTWARE), before any acknowledgement. If the cause is
-/// damage, the store is reported as damaged from then on.
+/// damage, the store is reported as damaged from then on. A damaged block in
+/// the sorted runs of `partition_rows_table` causes no panic.
 std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& options,
                                         failure& error);
 

@@ -3,7 +3,7 @@
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger_metadata.hpp"
 
 #include <cerrno>
 #include <utility>
@@ -26,11 +26,10 @@ void wiredtiger_file_watch::step(WT_SESSION* session,
     else if (fixed_.count(name) != 0)
       missing.insert(name);
   // WiredTiger itself reports metadata that it cannot read.
-  visit_metadata(session, [&](const std::string& uri) {
-    constexpr std::string_view scheme = "file:";
-    if (uri.rfind(scheme, 0) == 0
-        && !file_exists(folder + uri.substr(scheme.size())))
-      missing.insert(uri.substr(scheme.size()));
+  visit_metadata(session, [&](const std::string& uri, std::string_view) {
+    if (uri.rfind(file_scheme, 0) == 0
+        && !file_exists(folder + uri.substr(file_scheme.size())))
+      missing.insert(uri.substr(file_scheme.size()));
   });
   for (const auto& name : missing)
     if (missing_.count(name) != 0)

@@ -183,7 +183,21 @@ WT_SESSION* wiredtiger_session::handle() {
   if (!active_)
     throttle_.admit();
   throttle_.count_page();
+  // A cached cursor keeps the handle of a dropped file, and WiredTiger's own
+  // sweep takes many minutes.
+  constexpr uint64_t files_per_sweep = 8;
+  if (auto files = connection_.files.created();
+      files >= next_cursor_sweep_ && !active_) {
+    next_cursor_sweep_ = files + files_per_sweep;
+    handle_->reconfigure(handle_, "cache_cursors=false");
+    handle_->reconfigure(handle_, "cache_cursors=true");
+  }
   return handle_;
+}
+
+void wiredtiger_session::disable_cursor_cache() {
+  next_cursor_sweep_ = UINT64_MAX;
+  handle_->reconfigure(handle_, "cache_cursors=false");
 }
 
 status wiredtiger_session::fail(status reason) {

@@ -61,6 +61,9 @@ public:
   status fail(status reason);
   /// For one read or schema operation. No cursor may be positioned.
   WT_SESSION* handle();
+  /// For a session that keeps cursors open between calls of `handle`, which
+  /// otherwise may reset them.
+  void disable_cursor_cache();
 
 private:
   WT_CURSOR*& cursor_slot(table_id table);
@@ -88,6 +91,8 @@ private:
   std::string buffer_;
   bool active_ = false;
   bool makes_room_ = false;
+  /// The cached cursors are closed once the store has created this many files.
+  uint64_t next_cursor_sweep_ = 0;
   /// Of the values that the open transaction has written.
   uint64_t written_bytes_ = 0;
   /// The first failure of the transaction: it decides what commit answers.

@@ -33,6 +33,7 @@ constexpr named_statistic exported[] = {
   {"disk_read_bytes", WT_STAT_CONN_BLOCK_BYTE_READ},
   {"disk_written_bytes", WT_STAT_CONN_BLOCK_BYTE_WRITE},
   {"sessions", WT_STAT_CONN_SESSION_OPEN},
+  {"handles", WT_STAT_CONN_DH_CONN_HANDLE_COUNT},
   {"commits", WT_STAT_CONN_TXN_COMMIT},
   {"rollbacks", WT_STAT_CONN_TXN_ROLLBACK},
   {"pinned_range", WT_STAT_CONN_TXN_PINNED_RANGE},

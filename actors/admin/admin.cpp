@@ -196,6 +196,10 @@ admin_state::status(const wire::StatusRequest& in,
       "the node has too many status requests in flight; retry later"));
     return to;
   }
+  if (in.compact()) {
+    audit(*node_, *sender_, "compaction by " + sender_->describe());
+    erasure_.request();
+  }
   ++statuses_in_flight_;
   awaiting_engine_.push_back({in, to, sender_});
   if (awaiting_engine_.size() == 1)
@@ -254,6 +258,11 @@ void admin_state::finish_statuses(const statistic_list& engine,
     for (auto& waiter : *waiters) {
       auto copy = reply;
       copy.set_id(waiter.request.id());
+      if (waiter.by->may.has(core::cluster_role::monitor)) {
+        *copy.mutable_erasure() = erasure_.status();
+        copy.mutable_erasure()->set_result_retention_s(
+          config_.result_retention_s);
+      }
       redact(copy, waiter.by->may);
       redact_tables(copy, *waiter.by);
       if (waiter.request.clients())
@@ -558,6 +567,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
   flusher_ = flusher;
   keeper_ = keeper;
   members_ = member_planner{config.replacements, config.planted};
+  erasure_ = erasure_driver{config.erasure};
   started_us_ = node->wall_us();
   adopt(node->newest_view());
   return {
@@ -620,6 +630,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
       deferred_.run_due(node_->wall_us());
       traffic_.tick(node_->worker, now_ms());
       events_.tick(cluster(), now_ms());
+      erasure_.tick(*node_, now_ms());
     },
   };
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/admin/deferred_actions.hpp"
+#include "covey/actors/admin/erasure_driver.hpp"
 #include "covey/actors/admin/event_recorder.hpp"
 #include "covey/actors/admin/member_planner.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
@@ -29,6 +30,9 @@ struct admin_config {
   // Reported in the status.
   std::string durability = "fsync";
   std::string version;
+  uint64_t result_retention_s = 0;
+  /// Outlives the actor. May be null.
+  storage::erasure_control* erasure = nullptr;
   core::replacement_pace_config replacements;
   planted_bug planted = planted_bug::none;
 };
@@ -117,6 +121,7 @@ private:
   member_planner members_;
   traffic_survey traffic_;
   event_recorder events_;
+  erasure_driver erasure_;
   uint64_t started_us_ = 0;
   std::vector<status_waiter> awaiting_engine_;
   deferred_actions deferred_;

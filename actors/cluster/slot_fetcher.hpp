@@ -46,6 +46,10 @@ public:
   void take(replica_answers& answers);
   void take(const slots_compared& what);
   void tick();
+  /// `m` must be connected.
+  const replica_actor& link_to(core::member_index m) const {
+    return links_.at(m);
+  }
   /// Whether this node or one of its sources is under client load.
   bool is_busy() const {
     return busy_;

@@ -1,6 +1,6 @@
 #include "covey/actors/cluster/slot_mover.hpp"
 
-#include "covey/actors/cluster/slot_fetcher.hpp"
+#include "covey/actors/cluster/damage_fetcher.hpp"
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/core/cluster/changes/join_gatherer.hpp"
 #include "covey/core/cluster/rebalancing/former_slots.hpp"
@@ -22,6 +22,7 @@ public:
   slot_mover_actor::behavior_type make_behavior() {
     return {
       [this](replica_answers& answers) {
+        damage_.take(answers);
         fetcher_.take(answers);
       },
       [this](peer_up_atom, uint16_t member, const replica_actor& link) {
@@ -48,6 +49,7 @@ public:
       },
       [this](tick_atom) {
         fetcher_.tick();
+        damage_.tick();
         propose_step();
         search_former_slots();
         remove_former_slots();
@@ -175,6 +177,7 @@ private:
 
   mover_context cx_;
   slot_fetcher fetcher_{cx_};
+  damage_fetcher damage_{cx_, fetcher_};
   core::former_slots former_{cx_};
   core::join_gatherer joins_{cx_.config.join_window_ms};
   bool proposing_ = false;

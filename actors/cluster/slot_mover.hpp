@@ -1,5 +1,6 @@
-// The slot mover: copies the slots that this node gains, hands off those that
-// it no longer replicates, and starts and finishes membership changes.
+// The slot mover: copies the slots that this node gains, and damaged ranges,
+// hands off the slots that it no longer replicates, and starts and finishes
+// membership changes.
 
 #pragma once
 
@@ -7,6 +8,7 @@
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
+#include "covey/storage/engine.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -41,6 +43,8 @@ struct slot_mover_collaborators {
   std::vector<replica_actor> replicas;
   anti_entropy_actor repairs;
   epoch_keeper_actor keeper;
+  /// Outlives the actor. Without it, no damage is repaired.
+  storage::engine* engine = nullptr;
 };
 
 class slot_mover_state;

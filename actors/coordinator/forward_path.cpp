@@ -26,6 +26,12 @@ next_step forward_path::start(pending_request& r, client_op& op) {
       cx_.node->me().name
         + " may have lost data, and no other replica of the key is reachable; "
           "start the other replicas, so that they can repair it");
+  else if (is_replica && cx_.node->disk.has_had_damage && !cx_.node->disk.full)
+    cx_.responses.reject(r, errc::storage_failed,
+                         "the key is in a damaged block on "
+                           + cx_.node->me().name
+                           + ", and no reachable replica has a good copy; "
+                             "check `covey status`");
   else if (is_replica)
     cx_.responses.reject(r, errc::disk_full);
   else

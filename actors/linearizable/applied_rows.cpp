@@ -30,6 +30,7 @@ bool applied_rows::apply(uint32_t space, std::string_view effects,
         buffer_.write(
           {partition_key::row(space, key, key_), value.value_or(""), !value});
     });
+  patcher_.note(space, effects);
   pacer_.charge(rows, effects.size());
   is_due_ = is_due_ || buffer_.is_full();
   return is_valid;
@@ -47,6 +48,7 @@ void applied_rows::discard(uint32_t space) {
   constexpr auto log = storage::partition_log_table;
   ledger_.remove(space);
   usage_.forget(space);
+  patcher_.discard(space);
   garbage_.insert(
     garbage_.end(),
     {rows_with_prefix(log, tagged(entry_tag, space)),
@@ -69,7 +71,7 @@ void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
     filling_since_us_ = filling_since_us_.value_or(now_us);
     is_due_ = is_due_ || is_urgent || now_us >= *filling_since_us_ + max_age_us;
   }
-  if (!trimmed_.empty() || deleting_ == &trimmed_)
+  if (is_trimming())
     return;
   for (auto [space, first, last] : ledger_.take_trimmable())
     trimmed_.push_back({storage::partition_log_table,
@@ -90,7 +92,8 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     deleting_ = &garbage_;
   else if (!trimmed_.empty())
     deleting_ = &trimmed_;
-  else if (!buffer_.frozen() && !usage_.wants_step(ticked_us_))
+  else if (!buffer_.frozen() && !usage_.wants_step(ticked_us_)
+           && !patcher_.wants_step())
     return nullptr;
   has_step_ = true;
   auto step = std::make_shared<storage::upkeep_step>();
@@ -99,18 +102,25 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     step->doomed.swap(*deleting_);
   step->rows = buffer_.frozen();
   step->cursor = cursor_;
+  // Files are created in proportion to the data, and not to the time.
+  auto limit = options_.memtable_bytes;
+  step->min_unlogged_bytes = step->rows && 2 * step->rows->bytes() >= limit
+                               ? std::max(step->min_unlogged_bytes, limit / 8)
+                               : UINT64_MAX;
   step->cache = buffer_.cache();
   // A row of a discarded space must not be written after its deletion.
   step->is_wanted = [spaces = ledger_.spaces()](std::string_view key) {
     return std::binary_search(spaces.begin(), spaces.end(),
                               core::byte_reader{key}.u32());
   };
+  patcher_.join(*step);
   usage_.join(*step, ticked_us_);
   return step;
 }
 
 std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   has_step_ = false;
+  patcher_.finish();
   lacks_disk_space_ = step.outcome == storage::status::disk_full;
   usage_.finish(step.outcome, ticked_us_);
   awaits_tick_ = step.outcome != storage::status::ok || step.should_pause;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/linearizable/ledger_upkeep.hpp"
+#include "covey/actors/linearizable/row_patcher.hpp"
 #include "covey/core/flow/write_pacer.hpp"
 #include "covey/core/linearizable/write_out_ledger.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
@@ -32,6 +33,9 @@ public:
   }
   ledger_upkeep& usage() {
     return usage_;
+  }
+  row_patcher& patcher() {
+    return patcher_;
   }
   /// Skips the rows from `end` on, unless `end` is empty. False if malformed.
   bool apply(uint32_t space, std::string_view effects, std::string_view end);
@@ -66,6 +70,15 @@ public:
   bool is_written_out() const {
     return !ledger_.has_news() && !buffer_.frozen();
   }
+  /// Entries that the ledger counts as trimmed are still stored.
+  bool is_trimming() const {
+    return !trimmed_.empty() || deleting_ == &trimmed_;
+  }
+  /// Rows or entries of a discarded space are still stored.
+  bool has_garbage() const {
+    return !garbage_.empty() || deleting_ == &garbage_
+           || !garbage_marks_.empty();
+  }
   /// Both memtables are full.
   bool is_stopped() const {
     return buffer_.pace().stopped;
@@ -91,6 +104,7 @@ private:
   storage::row_buffer buffer_;
   core::write_out_ledger ledger_;
   ledger_upkeep usage_;
+  row_patcher patcher_;
   core::write_pacer pacer_;
   uint64_t ticked_us_ = 0;
   std::shared_ptr<const void> holds_ = std::make_shared<char>();

@@ -13,7 +13,8 @@ void leader_work::run(storage::session& session, task x) {
     executor_.emplace(rows_, options_, term_, last_index_);
   x.context.meter = &meter_;
   for (const auto& next : batches) {
-    if (executor_->is_entry_full() || executor_->owes_chores()
+    if (executor_->is_entry_full()
+        || (executor_->owes_chores() && !x.is_damaged)
         || meter_.has_met_long_operation() || options_.now_us() > x.end_us)
       break;
     ++x.context.random;
@@ -25,7 +26,13 @@ void leader_work::run(storage::session& session, task x) {
   }
   // Garbage is collected in a read-only keyspace, too.
   x.context.read_only = false;
-  deleted_rows = x.chores ? executor_->do_chores(x.context, *x.chores) : 0;
+  if (x.is_damaged && x.chores.value_or(0) != 0)
+    executor_->release_abandoned_work(x.context);
+  deleted_rows = x.chores && !x.is_damaged
+                   ? executor_->do_chores(x.context, *x.chores)
+                   : 0;
+  if (x.members)
+    executor_->sessions().step(*x.members, options_.now_us() / 1000);
   if (x.context.may_stage_entries)
     pieces = executor_->cut_pieces();
   rows_.close();

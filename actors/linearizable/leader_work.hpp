@@ -25,6 +25,10 @@ public:
     uint64_t end_us = UINT64_MAX;
     /// Rows to delete besides those that the batches make up for; empty: none.
     std::optional<size_t> chores;
+    /// Batches do not wait for the chores that they owe.
+    bool is_damaged = false;
+    /// Not null: the `session_sweeper` may take a step with these members.
+    std::shared_ptr<const std::vector<core::uuid>> members{};
   };
 
   /// The rows of `space` have all `last_index` entries of the log applied.

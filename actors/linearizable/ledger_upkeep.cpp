@@ -12,7 +12,7 @@ namespace covey {
 struct ledger_upkeep::job {
   std::optional<uint32_t> scanned_space;
   /// Otherwise a space that has a count is not scanned.
-  bool is_scrub = false;
+  bool is_recount = false;
   /// A leader has just read most of the rows that are replaced.
   std::shared_ptr<const storage::shared_row_cache> cache;
 
@@ -45,7 +45,8 @@ ledger_upkeep::job::run(storage::session& tables,
   if (scanned_space) {
     // A failed scan must not fail the lookups that follow.
     table_rows table{tables, *scanned_space};
-    if (auto& x = ledger_of(*scanned_space); is_scrub || !x.ledger.has_count())
+    if (auto& x = ledger_of(*scanned_space);
+        is_recount || !x.ledger.has_count())
       scan = x.ledger.scan(table, core::work_per_scan_step);
   }
   for (const auto& row : rows) {
@@ -86,10 +87,10 @@ void ledger_upkeep::join(storage::upkeep_step& step, uint64_t now_us) {
   job_ = std::make_shared<job>();
   job_->cache = step.cache;
   if (wants_step(now_us)) {
-    job_->is_scrub = unchecked_.empty();
-    const auto& spaces = job_->is_scrub ? tracked_ : unchecked_;
-    auto next
-      = spaces.lower_bound(job_->is_scrub ? next_scrubbed_ : next_unchecked_);
+    job_->is_recount = unchecked_.empty();
+    const auto& spaces = job_->is_recount ? tracked_ : unchecked_;
+    auto next = spaces.lower_bound(job_->is_recount ? next_recounted_
+                                                    : next_unchecked_);
     job_->scanned_space = next != spaces.end() ? *next : *spaces.begin();
   }
   step.account = [x = job_](storage::session& tables, const auto& rows) {
@@ -113,10 +114,10 @@ void ledger_upkeep::finish(storage::status outcome, uint64_t now_us) {
   auto step = done->scan;
   step.has_failed = step.has_failed || !is_stored;
   // Counts take turns, so that a large or unreadable replica delays no other.
-  if (!done->is_scrub)
+  if (!done->is_recount)
     next_unchecked_ = space + 1;
   else if (step.ends_pass || step.has_failed)
-    next_scrubbed_ = space + 1;
+    next_recounted_ = space + 1;
   step.ends_pass
     = step.ends_pass && tracked_.upper_bound(space) == tracked_.end();
   pace_.finish(step, now_us);

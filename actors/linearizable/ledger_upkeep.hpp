@@ -39,9 +39,9 @@ private:
   std::set<uint32_t> tracked_;
   /// Those of them that may lack a count.
   std::set<uint32_t> unchecked_;
-  /// The lowest spaces that are counted and scrubbed next.
+  /// The lowest spaces that are counted and recounted next.
   uint32_t next_unchecked_ = 0;
-  uint32_t next_scrubbed_ = 0;
+  uint32_t next_recounted_ = 0;
   /// Of the running step.
   std::shared_ptr<job> job_;
 };

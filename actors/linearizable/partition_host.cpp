@@ -211,6 +211,48 @@ void partition_host_state::publish() {
   signals.replace_replicas(worker.index, std::move(report));
 }
 
+void partition_host_state::report_repairs(const repair_news& news) {
+  auto& counters = node_->worker.counters;
+  counters.damage_fetched_bytes += news.fetched_bytes;
+  for (const auto& x : news.ranges)
+    for (const auto& ks : view_->keyspaces()) {
+      if (ks.instance != x.partition.instance)
+        continue;
+      counters.damage_repaired_ranges += x.is_lost ? 0 : 1;
+      if (x.is_lost)
+        node_->log->error(
+          "partition-host: partition {} of keyspace {} cannot read {}, and no "
+          "reachable replica has a good copy; start any replica that is down, "
+          "or restore the keyspace from a backup: see docs/how-to/recover.md",
+          x.partition.index, ks.name, x.keys);
+      else
+        node_->log->info(
+          "partition-host: repaired a damaged range of partition "
+          "{} of keyspace {} from another replica",
+          x.partition.index, ks.name);
+    }
+}
+
+void partition_host_state::prepare_erasure(uint64_t now_ms) {
+  auto worker = node_->worker.index;
+  auto round = node_->cluster.partition_hosts.erasure.lock();
+  auto is_open = round->number != 0 && round->prepared.count(worker) == 0;
+  const auto* work = partitions_->prepare_erasure(is_open ? round->number : 0,
+                                                  round->is_patient);
+  if (!is_open)
+    return;
+  // Stopped replicas cannot delete anything.
+  auto is_stuck = work == nullptr && has_partitions_;
+  // They may still be starting. The round's number is the time of its start.
+  constexpr uint64_t start_patience_ms = 10'000;
+  auto waits = round->is_patient || now_ms < round->number + start_patience_ms;
+  if (work != nullptr ? !work->has_ended() : is_stuck && waits)
+    return;
+  round->prepared.insert(worker);
+  round->is_incomplete = round->is_incomplete || is_stuck
+                         || (work != nullptr && work->is_incomplete());
+}
+
 void partition_host_state::receive(partition_frame frame) {
   auto size = frame.bytes.size();
   auto is_valid = true;
@@ -255,6 +297,7 @@ void partition_host_state::tick() {
   node_->worker.counters.raft_failing_workers
     = now_ms < times_.failing_until ? 1 : 0;
   supervise_replicas();
+  prepare_erasure(now_ms);
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
   features_ = features_of_all(*node_);
@@ -266,7 +309,7 @@ void partition_host_state::tick() {
   clients_->retry_waiting(*view_, now_ms);
   clients_->expire_feed_waits(now_ms);
   steps_->tick(features_);
-  partitions_->tick(conditions());
+  report_repairs(partitions_->tick(conditions()));
   publish();
   schedule_turn();
 }

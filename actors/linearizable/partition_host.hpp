@@ -66,6 +66,8 @@ private:
   void flushed(uint64_t sequence);
   void tick();
   void publish();
+  void report_repairs(const repair_news& news);
+  void prepare_erasure(uint64_t now_ms);
   void schedule_turn();
   void run_turn();
   void dispatch_jobs();

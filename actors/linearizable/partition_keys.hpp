@@ -9,6 +9,7 @@
 #include <cstring>
 #include <endian.h>
 #include <string>
+#include <utility>
 
 namespace covey::partition_key {
 
@@ -39,6 +40,30 @@ inline std::string_view row(uint32_t space, std::string_view key,
   std::memcpy(buffer.data(), &prefix, sizeof(prefix));
   std::copy(key.begin(), key.end(), buffer.begin() + sizeof(prefix));
   return {buffer.data(), size};
+}
+
+inline std::string row(uint32_t space, std::string_view key) {
+  std::string result;
+  row(space, key, result);
+  return result;
+}
+
+/// The replicated rows of a space end before this key, and all its rows before
+/// the next one.
+inline constexpr std::string_view end_of_replicated = "\xff";
+inline constexpr std::string_view end_of_space = "\xff\xff";
+
+/// The part of a range of the rows table that lies in `space`, without the
+/// prefix. The first key is not less than the second if there is none.
+inline std::pair<std::string, std::string>
+within_space(uint32_t space, std::string_view from, std::string_view to) {
+  auto first = row(space, {});
+  auto end = row(space, end_of_space);
+  auto clamp = [&](std::string_view key) {
+    return std::string{
+      std::clamp<std::string_view>(key, first, end).substr(sizeof(space))};
+  };
+  return {clamp(from), clamp(to)};
 }
 
 } // namespace covey::partition_key

@@ -80,7 +80,8 @@ void apply_settings(const core::partition_settings& settings,
 
 partition_leader::partition_leader(const services& host, core::raft::node& raft,
                                    core::partition_id id, uint32_t space)
-  : host_(host), raft_(raft), id_(id), settings_(host.store.settings(space)),
+  : host_(host), raft_(raft), id_(id), space_(space),
+    settings_(host.store.settings().of(space)),
     work_(std::make_shared<leader_work>(host.execution, space,
                                         raft.group().term,
                                         raft.group().entries.last_index())),
@@ -137,11 +138,32 @@ bool partition_leader::has_work(const std::vector<received_batch>& queue,
          || may_write(queue, budget);
 }
 
+bool partition_leader::has_session_chores() const {
+  auto* executor = work_->executor();
+  return host_.members && executor != nullptr
+         && executor->sessions().is_due(host_.ticked_us / 1000);
+}
+
+void partition_leader::renew_when_repaired() {
+  // The host learns of damage at its next tick. Lost rows may spoil every term.
+  constexpr uint64_t discovery_us = 100'000;
+  constexpr uint64_t lost_pause_us = 1'000'000;
+  auto damage = host_.damaged_spaces.find(space_);
+  auto is_repaired = damage == host_.damaged_spaces.end();
+  if ((is_repaired || damage->second)
+      && host_.execution.now_us()
+           >= spoiled_us_ + (is_repaired ? discovery_us : lost_pause_us))
+    raft_.renew_term();
+}
+
 bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
   if (*phase_ != phase::idle)
-    return *phase_ == phase::done;
+    return *phase_ != phase::lent;
   const auto* executor = work_->executor();
-  return executor == nullptr
+  // The other chores scan rows outside of operations, and would spoil the term.
+  if (host_.damaged_spaces.count(space_) != 0)
+    return executor != nullptr && executor->has_abandoned_work();
+  return executor == nullptr || has_session_chores()
          || executor->has_chores(date_ms, may_expire, settings_.feed,
                                  settings_.split, settings_.eviction);
 }
@@ -170,14 +192,17 @@ void partition_leader::start(std::vector<received_batch>& queue,
   if (has_work(queue, budget))
     take_runnable(queue, batches, budget, writes);
   std::optional<size_t> chores;
+  auto is_damaged = host_.damaged_spaces.count(space_) != 0;
   if (!is_log_congested())
     chores = writes ? budget.chores : 0;
   if (batches.empty()
       && (chores.value_or(0) == 0
           || !has_chores(context.now_ms, context.may_expire)))
     return;
-  leader_work::task x{host_.store.rows().view(), context, budget.end_us,
-                      chores};
+  leader_work::task x{host_.store.rows().view(), context, budget.end_us, chores,
+                      is_damaged};
+  if (chores.value_or(0) != 0 && !is_damaged && has_session_chores())
+    x.members = host_.members;
   may_run_long_
     = !batches.empty() && budget.long_operations > 0
       && (needs_long_run_ || host_.execution.now_us() < expects_long_until_us_);
@@ -217,6 +242,13 @@ bool partition_leader::announce_large_entry() {
 
 void partition_leader::propose(std::vector<received_batch>& queue,
                                turn_budget& budget) {
+  if (storage::is_damage(work_->failure())) {
+    *phase_ = phase::spoiled;
+    spoiled_us_ = host_.execution.now_us();
+    memory_.reset();
+    awaited_memory_.reset();
+    return;
+  }
   host_.store.check(work_->failure());
   if (announce_large_entry())
     return;
@@ -289,6 +321,8 @@ void partition_leader::execute(std::vector<received_batch>& queue,
     if (may_run_long_)
       return;
   }
+  if (*phase_ == phase::spoiled)
+    return renew_when_repaired();
   if (*phase_ != phase::idle)
     return;
   if (settings_.epoch < settings.epoch) {

@@ -62,6 +62,12 @@ public:
     std::function<uint32_t(core::partition_id)> keyspace_of;
     std::shared_ptr<operation_queue> large_queue;
     size_t max_large_operations = 0;
+    /// The spaces with unrepaired damage, and whether all of that is lost.
+    std::map<uint32_t, bool> damaged_spaces{};
+    /// Sorted. Null while the `session_sweeper` must not run.
+    std::shared_ptr<const std::vector<core::uuid>> members{};
+    /// When the host last ticked.
+    uint64_t ticked_us = 0;
   };
 
   /// `host` and `raft` outlive the leader, which serves.
@@ -116,7 +122,9 @@ public:
 
 private:
   /// `done`: the results of a run are not proposed yet.
-  enum class phase : uint8_t { idle, lent, done };
+  /// `spoiled`: the executor has met damage outside an operation, so nothing
+  /// that it knows can be trusted for the rest of the term.
+  enum class phase : uint8_t { idle, lent, done, spoiled };
   using queue_place = std::shared_ptr<operation_queue::place>;
   /// Results that wait until `index` is applied and `round` is confirmed.
   struct held_response {
@@ -127,6 +135,9 @@ private:
   };
 
   bool is_log_congested() const;
+  bool has_session_chores() const;
+  /// Starts a new term once its executor would probably meet no damage.
+  void renew_when_repaired();
   /// False while writes wait for the write-out, or gather for the next sync.
   bool may_write(const std::vector<received_batch>& queue,
                  const turn_budget& budget) const;
@@ -140,6 +151,7 @@ private:
   const services& host_;
   core::raft::node& raft_;
   core::partition_id id_;
+  uint32_t space_;
   core::partition_settings settings_;
   std::shared_ptr<leader_work> work_;
   /// Shared with the continuation of a helper's run.
@@ -155,6 +167,7 @@ private:
   /// Until then batches go to a helper at once, so that no work is repeated.
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
+  uint64_t spoiled_us_ = 0;
   core::split_report splits_;
   core::lock_report locks_;
   std::vector<core::part_header> overdue_parts_;

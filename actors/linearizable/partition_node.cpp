@@ -70,6 +70,23 @@ partition_node::nearby(const core::partition_id& id,
 void partition_node::start_replicas() {
   replicas_.emplace(engine_, jobs_, options_.replicas, view_, self_, random_());
   life_ = random_() | 1;
+  row_repairer::links links;
+  links.send = [this](core::member_index to, core::batch_response x) {
+    send_item(to, std::move(x));
+  };
+  links.peers = [this](const core::partition_id& id) {
+    auto result = holders(id);
+    result.erase(std::remove(result.begin(), result.end(), self_),
+                 result.end());
+    std::stable_partition(result.begin(), result.end(), [&](auto m) {
+      return monitor_.is_alive(m, id);
+    });
+    return result;
+  };
+  links.is_transferring = [this](core::member_index m) {
+    return monitor_.is_transferring(m);
+  };
+  repairs_.emplace(engine_, *replicas_, jobs_, std::move(links), life_);
   requested_flush_ = replicas_->store().sequence();
   peers_are_stale_ = true;
 }
@@ -78,6 +95,8 @@ void partition_node::stop_replicas() {
   if (!replicas_)
     return;
   jobs_.forget_all();
+  erasure_.reset();
+  repairs_.reset();
   replicas_.reset();
   life_ = 0;
   majority_ms_ = UINT64_MAX;
@@ -85,6 +104,15 @@ void partition_node::stop_replicas() {
   // Tells the peers at once, so that they need not wait for a timeout.
   heartbeats_ = std::exchange(peers_, {});
   outbox_.drop_messages();
+}
+
+const erasure_preparation* partition_node::prepare_erasure(uint64_t round,
+                                                           bool is_patient) {
+  if (std::exchange(erasure_round_, round) != round)
+    erasure_.reset();
+  if (!erasure_ && round != 0 && replicas_ && !replicas_->store().failed())
+    erasure_.emplace(*replicas_, jobs_, is_patient, now_ms());
+  return erasure_ ? &*erasure_ : nullptr;
 }
 
 void partition_node::adopt(replica_set::view_handle view) {
@@ -163,6 +191,11 @@ void partition_node::take_response(core::member_index from,
     if (auto* replica = replicas_->find(x.partition))
       return replica->stale_load().delay_merge(
         options_.replicas.execution.merge_idle_ms);
+  if (core::is_repair_notice(results)) {
+    if (repairs_)
+      repairs_->receive(from, x);
+    return;
+  }
   if (results == core::notice::large_entry)
     monitor_.expect_stall(x.number.sequence);
   if (results == core::notice::large_entry || results == core::notice::busy)
@@ -287,7 +320,7 @@ void partition_node::job_done(uint64_t id) {
     replicas_->resume();
 }
 
-void partition_node::tick(const node_conditions& now) {
+repair_news partition_node::tick(const node_conditions& now) {
   now_ms_.reset();
   std::vector<core::link_state> links(now.link_to ? view_->members() : 0);
   for (core::member_index m = 0; m < links.size(); ++m)
@@ -319,13 +352,20 @@ void partition_node::tick(const node_conditions& now) {
     for (auto member : relays_.tick(now_ms()))
       heartbeats_.insert(member);
   if (!replicas_)
-    return;
+    return {};
+  if (!replicas_->store().failed()) {
+    repairs_->tick(now_ms(), monitor_.round_trip_ms(),
+                   now.features.has(core::feature::range_repair));
+    if (erasure_)
+      erasure_->tick(now_ms());
+  }
   majority_ms_ = replicas_->tick(now, monitor_, in_transit_);
-  if (!monitor_.is_heartbeat_due())
-    return;
-  if (std::exchange(peers_are_stale_, false))
-    peers_ = replicas_->peers();
-  heartbeats_.insert(peers_.begin(), peers_.end());
+  if (monitor_.is_heartbeat_due()) {
+    if (std::exchange(peers_are_stale_, false))
+      peers_ = replicas_->peers();
+    heartbeats_.insert(peers_.begin(), peers_.end());
+  }
+  return repairs_->take_news();
 }
 
 void partition_node::flushed(uint64_t sequence) {
@@ -378,6 +418,8 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   send_batches();
   if (replicas_ && replicas_->has_work() && !replicas_->store().failed())
     run_replicas(now, out);
+  if (replicas_ && !replicas_->store().failed())
+    repairs_->advance();
   if (replicas_ && replicas_->store().failed()) {
     out.failure = replicas_->store().failure();
     stop_replicas();

@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include "covey/actors/linearizable/erasure_preparation.hpp"
 #include "covey/actors/linearizable/replica_set.hpp"
+#include "covey/actors/linearizable/row_repairer.hpp"
 #include "covey/core/linearizable/batch_router.hpp"
 #include "covey/core/linearizable/frame_outbox.hpp"
 #include "covey/core/linearizable/host_monitor.hpp"
@@ -58,6 +60,10 @@ public:
     return replicas_ ? &*replicas_ : nullptr;
   }
 
+  /// Starts a preparation if `round` is new, and otherwise returns the running
+  /// one. Round 0 ends it. Null then, and while the replicas are stopped.
+  const erasure_preparation* prepare_erasure(uint64_t round, bool is_patient);
+
   const core::batch_router& router() const {
     return router_;
   }
@@ -70,7 +76,8 @@ public:
   /// malformed or concerns a partition outside the share.
   bool receive(core::member_index from, const core::shared_bytes& frame);
   void disconnected(core::member_index peer);
-  void tick(const node_conditions& now);
+  /// Returns what has happened to damaged rows since the last tick.
+  repair_news tick(const node_conditions& now);
   void flushed(uint64_t sequence);
   void job_done(uint64_t id);
 
@@ -124,6 +131,10 @@ private:
   core::host_monitor monitor_;
   job_queue jobs_;
   std::optional<replica_set> replicas_;
+  /// Exists with `replicas_`.
+  std::optional<row_repairer> repairs_;
+  std::optional<erasure_preparation> erasure_;
+  uint64_t erasure_round_ = 0;
   /// The large messages that their links were delivering at the last tick.
   std::vector<core::frame_outbox::transit> in_transit_;
   core::relay_table relays_;

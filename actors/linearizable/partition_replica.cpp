@@ -25,7 +25,7 @@ void partition_replica::submit(received_batch x) {
 bool partition_replica::is_serving() const {
   const auto* leader = raft_.as_leader();
   return leader != nullptr && leader->is_serving()
-         && host_.store.knows_settings();
+         && host_.store.settings().knows(space_);
 }
 
 bool partition_replica::has_work(const turn_budget& budget) const {
@@ -50,7 +50,7 @@ void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
                                           core::execution_context context,
                                           turn_budget& budget) {
   const auto& group = raft_.group();
-  const auto& settings = host_.store.settings(space_);
+  const auto& settings = host_.store.settings().of(space_);
   core::read_horizon horizon{freshness_.current_ms().value_or(0),
                              now_ms - std::min(now_ms, limit_ms)};
   if (is_planted(group.settings.planted,
@@ -58,7 +58,7 @@ void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
     horizon.required_ms = 0;
   auto is_recent = freshness_.current_ms() >= horizon.required_ms;
   if (limit_ms == 0 || !is_recent || raft_.as_follower().missing()
-      || group.is_between_pieces() || !host_.store.knows_settings()
+      || group.is_between_pieces() || !host_.store.settings().knows(space_)
       || settings.epoch.number == 0 || settings.is_closed)
     return stale_->refuse(budget);
   context.era = group.era();

@@ -1,8 +1,6 @@
 #include "covey/actors/linearizable/partition_store.hpp"
 
 #include "covey/actors/linearizable/partition_keys.hpp"
-#include "covey/actors/linearizable/replica_rows.hpp"
-#include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <utility>
@@ -36,13 +34,6 @@ core::partition_id decode_partition_id(std::string_view bytes) {
 
 std::string state_key(const core::partition_id& id) {
   return partition_key::state_tag + encode_partition_id(id);
-}
-
-void note_settings(std::string_view effects, core::partition_settings& out) {
-  core::for_each_effect(effects, [&out](std::string_view key, auto value) {
-    if (key == core::row_key::settings)
-      out = core::decode_settings(value.value_or(""));
-  });
 }
 
 } // namespace
@@ -111,7 +102,8 @@ std::vector<partition_store::stored_replica> partition_store::load_states() {
              auto written
                = format == state_with_all_rows ? x.state.applied : in.varint();
              if (share_.has(x.id)) {
-               copies_[x.space] = {x.id, x.state, {}};
+               copies_[x.space] = {x.id, x.state};
+               settings_.add(x.space, false);
                rows_.ledger().reset(x.space, written);
                rows_.ledger().released(x.space, x.state.base.index);
                result.push_back(std::move(x));
@@ -119,18 +111,6 @@ std::vector<partition_store::stored_replica> partition_store::load_states() {
              return require(is_valid && in.ok());
            });
   return result;
-}
-
-void partition_store::load_garbage() {
-  std::string prefix{partition_key::garbage_tag};
-  scan_log(prefix, core::prefix_end(prefix),
-           [this](std::string_view key, std::string_view value) {
-             auto space = core::byte_reader{key.substr(1)}.u32();
-             last_space_ = std::max(last_space_, space);
-             if (share_.has(decode_partition_id(value)))
-               rows_.discard(space);
-             return true;
-           });
 }
 
 void partition_store::load_entries(stored_replica& x) {
@@ -179,7 +159,15 @@ std::vector<partition_store::stored_replica> partition_store::load() {
   load_sequence();
   // In this order, a space that another host discards meanwhile is not missed.
   auto result = load_states();
-  load_garbage();
+  std::string prefix{partition_key::garbage_tag};
+  scan_log(prefix, core::prefix_end(prefix),
+           [this](std::string_view key, std::string_view value) {
+             auto space = core::byte_reader{key.substr(1)}.u32();
+             last_space_ = std::max(last_space_, space);
+             if (share_.has(decode_partition_id(value)))
+               rows_.discard(space);
+             return true;
+           });
   for (auto& x : result)
     load_entries(x);
   rows_.commit();
@@ -187,29 +175,16 @@ std::vector<partition_store::stored_replica> partition_store::load() {
 }
 
 void partition_store::load_settings(job_queue& jobs) {
-  struct findings {
-    std::map<uint32_t, core::partition_settings> settings;
-    storage::status failure = storage::status::ok;
+  if (settings_.unread().empty())
+    return;
+  auto x = std::make_shared<applied_settings::reading>(
+    applied_settings::reading{rows_.view(), settings_.unread()});
+  auto read = [x](storage::session& table) {
+    x->run(table);
   };
-  auto found = std::make_shared<findings>();
-  auto read = [found, spaces = rows_.ledger().spaces(),
-               view = rows_.view()](storage::session& table) {
-    for (auto space : spaces) {
-      replica_rows stored{space};
-      stored.open(table, view);
-      found->settings[space] = core::read_settings(stored);
-      if (stored.failed())
-        found->failure = stored.failure();
-    }
-  };
-  auto adopt = [this, found] {
-    check(found->failure);
-    // Newer settings may have been applied meanwhile.
-    for (const auto& [space, settings] : found->settings)
-      if (auto x = copies_.find(space);
-          x != copies_.end() && x->second.settings.epoch < settings.epoch)
-        x->second.settings = settings;
-    knows_settings_ = true;
+  auto adopt = [this, x] {
+    check(x->failure);
+    settings_.adopt(*x);
   };
   if (!engine_.partition_tables_are_cached())
     return jobs.add({0, false, std::move(read)}, std::move(adopt));
@@ -222,8 +197,32 @@ uint32_t partition_store::new_space(const core::partition_id& id) {
   while (last_space_ % share_.workers != share_.worker)
     ++last_space_;
   copies_[last_space_].id = id;
+  settings_.add(last_space_, true);
   rows_.ledger().reset(last_space_, 0);
   return last_space_;
+}
+
+std::optional<core::partition_id>
+partition_store::partition_in(uint32_t space) const {
+  auto x = copies_.find(space);
+  return x != copies_.end() ? std::optional{x->second.id} : std::nullopt;
+}
+
+bool partition_store::claim_unused(uint32_t space) {
+  if (space % share_.workers != share_.worker || copies_.count(space) != 0)
+    return false;
+  // An earlier process with other workers may have chosen it.
+  auto is_used = false;
+  std::string prefix{partition_key::state_tag};
+  scan_log(prefix, core::prefix_end(prefix),
+           [&](std::string_view, std::string_view value) {
+             core::byte_reader in{value};
+             in.u8();
+             is_used = in.u32() == space;
+             return !is_used;
+           });
+  last_space_ = std::max(last_space_, space);
+  return !is_used && !failed();
 }
 
 void partition_store::put_sequence(uint64_t value) {
@@ -249,7 +248,7 @@ void partition_store::put(storage::table_id table, std::string_view key,
 
 void partition_store::put_state(uint32_t space) {
   unstored_.erase(space);
-  const auto& [id, state, settings] = copies_.at(space);
+  const auto& [id, state] = copies_.at(space);
   auto written = rows_.ledger().written(space);
   auto has_all_rows = written >= state.applied;
   value_.clear();
@@ -280,7 +279,7 @@ void partition_store::apply(uint32_t space, const core::raft::entry& x,
   require(rows_.apply(space, x.effects.view(), end));
   rows_.ledger().applied(space, x.index);
   if (x.effects.size() <= core::max_settings_effects_bytes)
-    note_settings(x.effects.view(), copies_.at(space).settings);
+    settings_.note(space, x.effects.view());
 }
 
 void partition_store::put_snapshot_step(uint32_t space,
@@ -299,7 +298,7 @@ void partition_store::put_snapshot_step(uint32_t space,
       put(storage::partition_rows_table, partition_key::row(space, key, key_),
           value);
     }));
-  note_settings(step.page.view(), copies_.at(space).settings);
+  settings_.note(space, step.page.view());
   rows_.ledger().released(space, step.to.index);
 }
 
@@ -307,6 +306,7 @@ void partition_store::discard(uint32_t space) {
   put(raft_log, partition_key::tagged(partition_key::garbage_tag, space),
       encode_partition_id(copies_.at(space).id));
   copies_.erase(space);
+  settings_.remove(space);
   unstored_.erase(space);
   rows_.discard(space);
 }

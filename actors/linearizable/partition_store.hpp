@@ -4,10 +4,10 @@
 #pragma once
 
 #include "covey/actors/linearizable/applied_rows.hpp"
+#include "covey/actors/linearizable/applied_settings.hpp"
 #include "covey/actors/linearizable/job_queue.hpp"
 #include "covey/core/base/flat_set.hpp"
 #include "covey/core/linearizable/batch.hpp"
-#include "covey/core/linearizable/partition_settings.hpp"
 #include "covey/core/raft/node.hpp"
 
 namespace covey {
@@ -42,10 +42,17 @@ public:
   /// out. Syncs the engine first, because Raft takes what it loads to be
   /// durable.
   std::vector<stored_replica> load();
-  /// Follows `load`. Uses a job if reading may wait for the disk.
+  /// Follows `load`, and must be repeated after a repair. Uses a job if reading
+  /// may wait for the disk.
   void load_settings(job_queue& jobs);
   /// Returns a space that is not in use, and that no other host can choose.
   uint32_t new_space(const core::partition_id& id);
+
+  /// Nothing unless one of this store's replicas has the space.
+  std::optional<core::partition_id> partition_in(uint32_t space) const;
+  /// Whether no replica of the node has the space, and only this store could
+  /// have chosen it. It will not be chosen then.
+  bool claim_unused(uint32_t space);
 
   /// Adds a replica's output to the open transaction. May change `space`. A
   /// state in which only the applied index or the base has moved is stored
@@ -66,18 +73,14 @@ public:
   storage::session& session() {
     return *session_;
   }
-  bool knows_settings() const {
-    return knows_settings_;
-  }
-  /// As applied, or older until `knows_settings`. Reads no row.
-  const core::partition_settings& settings(uint32_t space) const {
-    return copies_.at(space).settings;
+  const applied_settings& settings() const {
+    return settings_;
   }
   /// Adds the next step of the write-out and of deletions, if one is due. The
   /// queue must forget it if the store is destroyed first.
   void schedule_upkeep(job_queue& jobs);
 
-  /// Fails the store unless `result` is `ok`.
+  /// Fails the store unless `result` is `ok`. The caller must handle damage.
   void check(storage::status result);
   bool failed() const {
     return failure_ != storage::status::ok;
@@ -90,14 +93,12 @@ private:
   struct copy {
     core::partition_id id;
     core::raft::stored_state state;
-    core::partition_settings settings;
   };
 
   /// Fails the store unless `is_valid`, which it returns.
   bool require(bool is_valid);
   void load_sequence();
   std::vector<stored_replica> load_states();
-  void load_garbage();
   void load_entries(stored_replica& x);
   void put_sequence(uint64_t value);
   void put_state(uint32_t space);
@@ -120,13 +121,13 @@ private:
   storage::status failure_ = storage::status::ok;
   bool in_transaction_ = false;
   bool needs_flush_ = false;
-  bool knows_settings_ = false;
   uint64_t sequence_ = 0;
   uint32_t last_space_ = 0;
   std::map<uint32_t, copy> copies_;
   /// The spaces whose state is newer than the stored one.
   core::flat_set<uint32_t> unstored_;
   applied_rows rows_;
+  applied_settings settings_;
   std::shared_ptr<storage::upkeep_fence> fence_
     = std::make_shared<storage::upkeep_fence>();
   std::string key_;

@@ -2,6 +2,8 @@
 
 #include "covey/actors/linearizable/partition_keys.hpp"
 
+#include <utility>
+
 namespace covey {
 
 namespace {
@@ -26,9 +28,18 @@ std::optional<std::string_view> replica_rows::get(std::string_view key) {
                           value_, value);
   if (result == storage::status::ok)
     return value;
-  if (result != storage::status::not_found)
+  if (result != storage::status::not_found
+      && (!failed() || storage::is_damage(failure_)))
     failure_ = result;
   return std::nullopt;
+}
+
+core::row_damage replica_rows::take_damage() {
+  if (!storage::is_damage(failure_))
+    return core::row_damage::none;
+  return std::exchange(failure_, storage::status::ok) == storage::status::lost
+           ? core::row_damage::lost
+           : core::row_damage::repairable;
 }
 
 void replica_rows::scan(std::string_view from, std::string_view to,

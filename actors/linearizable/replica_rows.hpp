@@ -26,6 +26,8 @@ public:
   bool failed() const override {
     return failure_ != storage::status::ok;
   }
+  core::row_damage take_damage() override;
+  /// Any other failure hides damage.
   storage::status failure() const {
     return failure_;
   }

@@ -67,6 +67,20 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   return result;
 }
 
+template <class ReplicaMap>
+void share_retained_bytes(ReplicaMap& replicas, core::log_retention& retention,
+                          bool has_grown) {
+  uint64_t total = 0;
+  for (const auto& [id, x] : replicas) {
+    const auto& group = x.replica->raft().group();
+    total += group.entries.bytes_between(0, group.applied);
+  }
+  retention.report(total);
+  if (has_grown && retention.adjust())
+    for (auto& [id, x] : replicas)
+      x.replica->raft().set_retained_bytes(retention.per_replica());
+}
+
 std::string interrupt_result(bool has_killed) {
   auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
   std::string result;
@@ -158,9 +172,14 @@ void replica_set::adopt(view_handle view) {
   changed_ = true;
   placement_.emplace(*view_);
   members_.clear();
+  std::vector<core::uuid> ids;
   for (core::member_index m = 0; m < view_->members(); ++m)
-    if (view_->at(m).state != core::member_state::removed)
+    if (view_->at(m).state != core::member_state::removed) {
       members_.emplace(core::voter_of(view_->at(m)), m);
+      ids.push_back(view_->at(m).id);
+    }
+  std::sort(ids.begin(), ids.end());
+  member_ids_ = std::make_shared<const std::vector<core::uuid>>(std::move(ids));
   instances_.clear();
   for (const auto& ks : view_->keyspaces())
     if (ks.instance != 0)
@@ -245,8 +264,9 @@ void replica_set::submit(core::member_index from, core::batch x) {
     report(x.items.empty() ? kind::leader_report : kind::refused, {});
   } else if (x.items.empty() && x.writes) {
     // That is the query of a `settings_survey`.
-    report(kind::leader_report,
-           core::encode_logged_epoch(store_.settings(replica->space()).epoch));
+    report(
+      kind::leader_report,
+      core::encode_logged_epoch(store_.settings().of(replica->space()).epoch));
   } else if (x.items.empty()) {
     report(kind::leader_report, {});
     if (replica->is_busy())
@@ -280,16 +300,17 @@ void replica_set::peer_changed(const core::peer_host& peer,
   }
 }
 
-void replica_set::share_retained_bytes() {
-  uint64_t total = 0;
-  for (const auto& [id, x] : replicas_) {
-    const auto& group = x.replica->raft().group();
-    total += group.entries.bytes_between(0, group.applied);
-  }
-  retention_.report(total);
-  if (std::exchange(log_has_grown_, false) && retention_.adjust())
-    for (auto& [id, x] : replicas_)
-      x.replica->raft().set_retained_bytes(retention_.per_replica());
+void replica_set::force_trim(const core::partition_id& id, uint64_t index) {
+  auto* replica = find(id);
+  if (replica == nullptr)
+    return;
+  auto& raft = replica->raft();
+  const auto& group = raft.group();
+  raft.set_retained_bytes(index > group.entries.base().index
+                              && index <= group.applied
+                            ? group.entries.bytes_between(index, group.applied)
+                            : retention_.per_replica());
+  dirty_.insert(id);
 }
 
 uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
@@ -355,7 +376,11 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
   auto now_us = options_.execution.now_us();
   round_trip_ms_ = hosts.round_trip_ms();
   budget_.chores = chores_per_tick;
-  share_retained_bytes();
+  share_retained_bytes(replicas_, retention_,
+                       std::exchange(log_has_grown_, false));
+  services_.ticked_us = now_us;
+  services_.members
+    = now.features.has(core::feature::expiring_results) ? member_ids_ : nullptr;
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
   core::raft::unfit_voters unfit;
@@ -451,16 +476,6 @@ bool replica_set::trusts_clock(const hosted& x,
          || x.replica->raft().group().entries.config().has_quorum(vouches);
 }
 
-void replica_set::describe_leader(core::batch_response& x) const {
-  if (auto i = replicas_.find(x.partition); i != replicas_.end()) {
-    const auto& raft = i->second.replica->raft();
-    x.term = raft.group().term;
-    // Routers then keep their requests, instead of sending them again at once.
-    if (!i->second.replica->is_closed())
-      x.leader = member_of(raft.leader_id());
-  }
-}
-
 void replica_set::send_page(uint32_t space, core::member_index to,
                             core::group_message x) {
   auto page = std::make_shared<std::pair<replica_rows, core::group_message>>(
@@ -476,6 +491,9 @@ void replica_set::send_page(uint32_t space, core::member_index to,
       };
   auto send = [this, page, space, to, hold = store_.rows().hold_write_out()] {
     auto& [rows, message] = *page;
+    // The leader repeats the step, which succeeds after the repair.
+    if (storage::is_damage(rows.failure()))
+      return;
     store_.check(rows.failure());
     // The rows of a discarded copy may have been deleted during the read.
     auto i = replicas_.find(message.partition);
@@ -612,7 +630,13 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   pages_.clear();
   store_.schedule_upkeep(services_.jobs);
   for (auto& [member, response] : out.responses)
-    describe_leader(response);
+    if (const auto* replica = find(response.partition)) {
+      response.term = replica->raft().group().term;
+      // Routers then keep their requests, instead of sending them again at
+      // once.
+      if (!replica->is_closed())
+        response.leader = member_of(replica->raft().leader_id());
+    }
   recycle(active);
   return out;
 }
@@ -669,7 +693,7 @@ std::vector<replica_report> replica_set::report() const {
     row.has_copy = has_copy;
     row.splits = x.replica->splits();
     // A follower that lags may have measured a range that has split since.
-    if (store_.settings(row.space).epoch < x.epoch)
+    if (store_.settings().of(row.space).epoch < x.epoch)
       row.splits.stale_load = {};
     row.locks = x.replica->locks();
     row.overdue_parts = x.replica->overdue_parts();

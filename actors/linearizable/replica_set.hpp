@@ -123,6 +123,9 @@ public:
   void drain();
   /// Lets the leaders send what they have deferred.
   void hurry();
+  /// Lets the replica trim its log up to `index`, whatever other replicas need.
+  /// Zero restores the usual retention.
+  void force_trim(const core::partition_id& id, uint64_t index);
 
   bool has_work() const {
     return !dirty_.empty() || !reports_.empty() || !pages_.empty();
@@ -130,6 +133,10 @@ public:
   /// The output is void if the store has failed.
   turn_output run_turn(const node_conditions& now);
 
+  /// As in `partition_leader::services`.
+  void set_damaged_spaces(std::map<uint32_t, bool> x) {
+    services_.damaged_spaces = std::move(x);
+  }
   partition_store& store() {
     return store_;
   }
@@ -180,8 +187,6 @@ private:
   uint64_t tick_replica(const core::partition_id& id, hosted& x,
                         const node_conditions& now,
                         const core::host_monitor& hosts);
-  void describe_leader(core::batch_response& x) const;
-  void share_retained_bytes();
   void report_disk(const core::partition_id& id);
 
   const replica_set_options& options_;
@@ -191,6 +196,7 @@ private:
   partition_leader::services services_;
   view_handle view_;
   std::optional<core::partition_placement> placement_;
+  std::shared_ptr<const std::vector<core::uuid>> member_ids_;
   std::unordered_map<core::raft::voter_id, core::member_index> members_;
   std::map<uint64_t, const core::placed_keyspace*> instances_;
   std::map<core::partition_id, hosted> replicas_;

@@ -24,7 +24,7 @@ void stale_reader::work::run(storage::session& session, leader_work::task x,
 stale_reader::stale_reader(const partition_leader::services& host,
                            core::partition_id id, uint32_t space,
                            core::stale_load& load)
-  : host_(host), id_(id), load_(load),
+  : host_(host), id_(id), space_(space), load_(load),
     work_(std::make_shared<work>(host.execution, space)) {}
 
 stale_reader::~stale_reader() {
@@ -41,7 +41,9 @@ bool stale_reader::has_work(const turn_budget& budget) const {
 
 void stale_reader::collect(turn_budget& budget) {
   auto& batches = work_->batches;
-  host_.store.check(work_->rows.failure());
+  auto is_spoiled = storage::is_damage(work_->rows.failure());
+  if (!is_spoiled)
+    host_.store.check(work_->rows.failure());
   load_.note_reads(work_->executor.load());
   needs_long_run_ = work_->meter.has_met_long_operation()
                     && work_->results.size() < batches.size();
@@ -63,6 +65,10 @@ void stale_reader::collect(turn_budget& budget) {
                 std::make_move_iterator(batches.end()));
   batches.clear();
   work_->results.clear();
+  // The operations after the failed read were left to the leader, but what the
+  // executor remembers may be wrong.
+  if (is_spoiled)
+    work_ = std::make_shared<work>(host_.execution, space_);
 }
 
 void stale_reader::execute(core::execution_context context,

@@ -57,6 +57,7 @@ private:
 
   const partition_leader::services& host_;
   core::partition_id id_;
+  uint32_t space_;
   core::stale_load& load_;
   std::shared_ptr<work> work_;
   std::vector<received_batch> queue_;

@@ -41,6 +41,12 @@ struct disk_signals {
   /// This node refuses writes; other replicas may accept them.
   /// Written by: every storage shard; the latest write wins.
   std::atomic<bool> full{false};
+  /// Shards that may still have values of an emptied leaderless keyspace.
+  /// Written by: every storage shard, which counts itself.
+  std::atomic<uint32_t> emptying_shards{0};
+  /// An operation has been refused because of a damaged block.
+  /// Written by: every storage shard.
+  std::atomic<bool> has_had_damage{false};
   /// As storage::engine::disk_room.
   /// Written by: every storage shard; the latest write wins.
   std::atomic<uint64_t> room{UINT64_MAX};

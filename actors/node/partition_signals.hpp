@@ -53,6 +53,17 @@ private:
 /// merge was cancelled.
 using split_obstacle_map = std::map<std::pair<uint32_t, uint32_t>, std::string>;
 
+/// The preparation for an erasure that the admin actor asks of all hosts.
+struct erasure_round {
+  /// 0: none is wanted.
+  uint64_t number = 0;
+  /// As in `erasure_preparation`.
+  bool is_patient = false;
+  /// The workers whose hosts have ended it.
+  std::set<uint32_t> prepared{};
+  bool is_incomplete = false;
+};
+
 /// Thread-safe. It outlasts a restart of the hosts.
 class partition_signals {
 public:
@@ -83,6 +94,9 @@ public:
   /// The obstacles of the partitions that this node leads.
   /// Written by: the partition host of worker 0.
   guarded<split_obstacle_map> split_obstacles;
+  /// Written by: the admin actor, which replaces it, and every partition host,
+  /// which adds its worker.
+  guarded<erasure_round> erasure;
   /// The latest status of this node's balancer.
   /// Written by: the balancer.
   guarded<wire::BalanceStatus> balance;

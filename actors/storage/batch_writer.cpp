@@ -70,6 +70,10 @@ status batch_writer::write_all(std::vector<located_op>& batch,
     written_keys.add(at.key.hash);
     write_outcome out;
     result = write_one(at, now_us, out);
+    // The write has read its record first, and changed nothing. With this code,
+    // the coordinator forwards a client's write to another replica.
+    if (storage::is_damage(result))
+      result = out.reject(records_.damage_error(at.op.id, errc::disk_lost));
     open.lost_dots = out.lost_dots;
     keep(at, out, open);
     if (result != status::ok

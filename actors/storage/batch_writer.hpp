@@ -23,7 +23,7 @@ public:
                shard_metadata& metadata, record_store& records,
                durability_queue& durability, sender send)
     : context_(context), transaction_(transaction), metadata_(metadata),
-      durability_(durability),
+      durability_(durability), records_(records),
       send_(std::move(send)), hints_{context, transaction, metadata, records},
       local_{context, metadata, records, hints_},
       replicated_{context, transaction, metadata, records}, gate_{context,
@@ -62,6 +62,7 @@ private:
   shard_transaction& transaction_;
   shard_metadata& metadata_;
   durability_queue& durability_;
+  record_store& records_;
   sender send_;
   hint_keeper hints_;
   local_writer local_;

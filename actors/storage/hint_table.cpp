@@ -158,6 +158,13 @@ void hint_table::publish() {
     node_->disk.hints[*member].bytes += total.bytes - before.bytes;
   }
   node_->disk.repair_marks += marks_ - committed_marks_;
+  for (auto i = totals_.begin(); i != totals_.end();) {
+    // The position saves a scan over deleted rows while the member exists.
+    auto is_done = i->second.rows == 0 && !find_member(*node_, i->first);
+    if (is_done)
+      first_rows_.erase(i->first);
+    i = is_done ? totals_.erase(i) : std::next(i);
+  }
   committed_ = totals_;
   committed_marks_ = marks_;
   committed_ages_ = ages_;

@@ -2,6 +2,7 @@
 
 #include "covey/core/leaderless/quorums/scan_page.hpp"
 #include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/damaged_records.hpp"
 #include "covey/core/values/collection.hpp"
 #include "covey/storage/layout.hpp"
 
@@ -48,6 +49,55 @@ std::string with_types_only(std::string_view bytes) {
   return result;
 }
 
+std::string end_of_keyspace(const page_query& query, uint16_t slot) {
+  return query.keyspace == UINT32_MAX
+           ? storage::slot_begin(query.group, slot + 1u)
+           : storage::record_key(query.group, slot, query.keyspace + 1, {});
+}
+
+/// Reads up to the next start or end of this replica's own damage.
+page_result read_for_repair(storage::session& session,
+                            const page_query& query) {
+  if (query.slots.empty())
+    return {true, core::encode(core::range_page{true, {}, {}}), 0};
+  auto slot = query.slots.front();
+  auto from
+    = storage::record_key(query.group, slot, query.keyspace, query.after);
+  const auto last = end_of_keyspace(query, slot);
+  auto to = last;
+  core::range_page page{true, {}, {}};
+  for (const auto& x : *query.damage)
+    if (from < x.to) {
+      page.is_complete = page.is_complete && from < x.from;
+      to = std::min(to, from < x.from ? x.from : x.to);
+    }
+  size_t bytes = 0;
+  auto visit = [&](std::string_view key, std::string_view value) {
+    if (bytes >= query.max_bytes && !page.records.empty()) {
+      page.end = key.substr(storage::record_prefix_bytes);
+      return false;
+    }
+    bytes += key.size() + value.size();
+    page.records.emplace(key.substr(storage::record_prefix_bytes), value);
+    return true;
+  };
+  session.skip_damage(!page.is_complete);
+  auto result = session.scan(query.table, from, to, visit);
+  session.skip_damage(false);
+  if (page.end.empty() && to < last && to.size() > storage::record_prefix_bytes)
+    page.end = to.substr(storage::record_prefix_bytes);
+  // The damaged block may have replaced or deleted a row that the scan found.
+  if (!page.is_complete)
+    for (const auto& [key, ignored] : std::exchange(page.records, {}))
+      if (std::string_view value;
+          session.get(
+            query.table,
+            storage::record_key(query.group, slot, query.keyspace, key), value)
+          == status::ok)
+        page.records.emplace(key, value);
+  return {result == status::ok, core::encode(page), bytes_per_slot + bytes};
+}
+
 /// Appends rows of a slot until the slot ends or the page is full.
 status append_slot(storage::session& session, const page_query& query,
                    uint16_t slot, scan_cursor& cursor) {
@@ -57,9 +107,7 @@ status append_slot(storage::session& session, const page_query& query,
                                   resumes ? cursor.after : prefix);
   if (resumes)
     from.push_back('\0');
-  auto to = query.keyspace == UINT32_MAX
-              ? storage::slot_begin(query.group, slot + 1u)
-              : storage::record_key(query.group, slot, query.keyspace + 1, {});
+  auto to = end_of_keyspace(query, slot);
   auto visit = [&](std::string_view key, std::string_view value) {
     cursor.full
       = cursor.rows.size() >= query.max_bytes
@@ -86,6 +134,8 @@ status append_slot(storage::session& session, const page_query& query,
 } // namespace
 
 page_result read_page(storage::session& session, const page_query& query) {
+  if (query.damage)
+    return read_for_repair(session, query);
   page_result result;
   scan_cursor cursor;
   cursor.after = query.after;

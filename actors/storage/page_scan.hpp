@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,9 @@ struct page_query {
   std::string prefix;
   uint32_t max_bytes = 0;
   bool types_only = false;
+  /// Set for `replica_scan::for_repair`: the known damage of the table. `after`
+  /// is then included in the page.
+  std::optional<std::vector<storage::damaged_range>> damage;
 };
 
 struct page_result {

@@ -65,7 +65,9 @@ void read_queue::read(const located_op& at, const replica_read& body,
                     && core::decode_into(record_, bytes);
   if ((!exists && found != status::not_found)
       || (sends_digest && !is_decoded)) {
-    ready.add(at.from, refusal(at.op.id, errc::storage_failed));
+    ready.add(at.from, storage::is_damage(found)
+                         ? records_.damage_error(at.op.id, errc::storage_failed)
+                         : refusal(at.op.id, errc::storage_failed));
     return;
   }
   auto sends_record = exists && !sends_digest;
@@ -106,6 +108,8 @@ page_query read_queue::plan_scan(const replica_op& op) const {
   query.prefix = body.prefix.view();
   query.max_bytes = body.max_bytes;
   query.types_only = body.types_only;
+  if (body.for_repair)
+    query.damage = context_.config.engine->damaged_rows(query.table);
   for (query.end_slot = op.slot; query.end_slot <= body.last_slot
                                  && query.slots.size() < max_slots_per_page;
        ++query.end_slot) {
@@ -134,6 +138,9 @@ void read_queue::answer_scan(const shard_request& request, page_result result,
     answer.bytes = std::move(result.page);
     answer.charge = {node->worker.answers, answer.bytes.size()};
   }
+  if (const auto& op = request.op; op.as<replica_scan>().for_repair)
+    answer.stamp = metadata_.watermarks.of(
+      {context_.view->find_keyspace(op.keyspace)->group, op.slot});
   if (request.op.background) {
     node->cluster.moves.carried += answer.bytes.size();
     answer.asked = node->cluster.moves.asked;

@@ -121,6 +121,13 @@ replica_answer record_store::corruption_error(uint64_t id) const {
                    + " cannot be decoded; check that node's disk");
 }
 
+replica_answer record_store::damage_error(uint64_t id, errc code) const {
+  context_.node->disk.has_had_damage = true;
+  return refusal(id, code,
+                 "the key is in a damaged block on " + context_.node->me().name
+                   + "; retry, and check `covey status` if this continues");
+}
+
 void record_store::schedule_sweep(std::string_view key,
                                   const core::record& record) {
   for (const auto& sibling : record.siblings) {

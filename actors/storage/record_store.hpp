@@ -106,6 +106,8 @@ public:
   }
   /// The error for an operation whose stored record is corrupt.
   replica_answer corruption_error(uint64_t id) const;
+  /// The error for an operation whose record may be in a damaged block.
+  replica_answer damage_error(uint64_t id, errc code) const;
 
 private:
   void schedule_sweep(std::string_view key, const core::record& record);

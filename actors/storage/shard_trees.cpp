@@ -49,6 +49,15 @@ bool find_slots(storage::session& session, uint32_t shard,
   return true;
 }
 
+/// What is written without trees must be found by the next start with them.
+bool forget_trees(shard_transaction& transaction, uint32_t shard) {
+  auto remove_row = [&] {
+    return transaction.session().remove(storage::system_table,
+                                        storage::trees_row(shard));
+  };
+  return transaction.run(remove_row) == status::ok;
+}
+
 /// Of a slot whose size is not known before it was read: enough for 65,536
 /// keys, and folded afterwards.
 constexpr uint8_t reading_depth = 10;
@@ -143,6 +152,35 @@ status shard_trees::change_to(storage::session& session, std::string_view key,
   return session.put(storage::system_table,
                      storage::tree_row(config_.shard, at.group, at.slot),
                      std::string_view{&dirty_row, 1});
+}
+
+status shard_trees::invalidate(storage::session& session,
+                               const key_range& range,
+                               const std::string& new_key) {
+  if (!new_key.empty())
+    make(slot_of(new_key));
+  auto result = status::ok;
+  auto first = slot_of(range.first);
+  auto last = slot_of(range.second);
+  for (const auto& group : groups_)
+    for (auto i = first_; i < end_ && result == status::ok; ++i) {
+      core::group_slot at{group.group, static_cast<uint16_t>(i)};
+      auto* slot = group.find(i - first_);
+      auto is_changed = !(at < first) && !(last < at);
+      if (slot == nullptr || (slot->ready && !is_changed))
+        continue;
+      totals_.unready += std::exchange(slot->ready, false) ? 1 : 0;
+      enqueue(at, *slot);
+      if (slot->dirty || std::exchange(slot->marked, true))
+        continue;
+      marked_.push_back(slot);
+      result = session.put(storage::system_table,
+                           storage::tree_row(config_.shard, at.group, at.slot),
+                           std::string_view{&dirty_row, 1});
+    }
+  reading_.reset();
+  is_asked_void_ = true;
+  return result;
 }
 
 void shard_trees::committed() {
@@ -287,7 +325,8 @@ bool shard_trees::load(shard_transaction& transaction,
   if (found == status::failed)
     return false;
   if (!config_.enabled)
-    return found == status::not_found || forget(transaction);
+    return found == status::not_found
+           || forget_trees(transaction, config_.shard);
   auto known = found == status::ok && bytes == made_with();
   if (!known && !begin_anew(transaction))
     return false;
@@ -350,15 +389,6 @@ bool shard_trees::begin_anew(shard_transaction& transaction) {
   return transaction.run(write_rows) == status::ok;
 }
 
-/// What is written without trees must be found by the next start with them.
-bool shard_trees::forget(shard_transaction& transaction) {
-  auto remove_row = [&] {
-    return transaction.session().remove(storage::system_table,
-                                        storage::trees_row(config_.shard));
-  };
-  return transaction.run(remove_row) == status::ok;
-}
-
 void shard_trees::change::apply_to(core::merkle_tree& tree) const {
   if (old && version)
     tree.replace(key_hash, *old, *version);
@@ -397,6 +427,7 @@ void shard_trees::begin(key_range range) {
   if (reading_ && range.first != reading_->position + '\0')
     reading_.reset();
   asked_ = std::move(range);
+  is_asked_void_ = false;
   late_.clear();
 }
 
@@ -418,6 +449,8 @@ void shard_trees::add_rows(reading& x, const std::vector<tree_row>& rows,
 void shard_trees::take(const rows_page& page) {
   static const slot_rows none;
   auto range = std::exchange(asked_, std::nullopt).value();
+  if (is_asked_void_)
+    return;
   auto found = page.slots.begin();
   auto i = range.first.empty() ? queue_.begin()
                                : queue_.lower_bound(slot_of(range.first));
@@ -477,11 +510,11 @@ void shard_trees::give_up() {
   late_.clear();
   reading_.reset();
   auto i = queue_.lower_bound(slot_of(range.first));
-  if (i == queue_.end())
+  if (i == queue_.end() || is_asked_void_)
     return;
   node_->log->error(
     "storage-shard {}: anti-entropy repair skips slot {} because its records "
-    "cannot be read; check the disk and restart the node",
+    "cannot be read; check `covey status` and the disk",
     config_.shard, i->slot);
   make(*i).queued = false;
   queue_.erase(i);

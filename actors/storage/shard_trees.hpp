@@ -64,6 +64,12 @@ public:
   /// The record of `key`, of version `old`, is gone from this transaction on.
   storage::status removed(storage::session& session, std::string_view key,
                           uint64_t old);
+  /// The records in this range change in the open transaction, from unknown
+  /// versions. Reads their slots anew, and those that `give_up` has left.
+  /// `new_key`, unless empty, is in the only slot that may get its first
+  /// record.
+  storage::status invalidate(storage::session& session, const key_range& range,
+                             const std::string& new_key);
   void committed() override;
   void rolled_back() override;
   /// Saves all trees that are ready, in transactions of its own, after which
@@ -77,7 +83,7 @@ public:
   /// What was found there.
   void take(const rows_page& page);
   /// The first slot of the range cannot be read: left as it is until the next
-  /// start.
+  /// start or repair.
   void give_up();
   /// Nothing if some slots are not known yet.
   std::optional<uint64_t> records() const;
@@ -157,7 +163,6 @@ private:
                             std::optional<uint64_t> version);
   bool load_rows(storage::session& session);
   bool begin_anew(shard_transaction& transaction);
-  bool forget(shard_transaction& transaction);
   bool is_mine(uint32_t slot) const {
     return slot >= first_ && slot < end_;
   }
@@ -195,6 +200,8 @@ private:
   std::optional<reading> reading_;
   /// Asked for, and what was written there since, by key.
   std::optional<key_range> asked_;
+  /// The response may be older than an `invalidate`.
+  bool is_asked_void_ = false;
   std::map<std::string, late_row> late_;
   totals totals_;
   totals published_;

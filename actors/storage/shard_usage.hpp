@@ -34,6 +34,10 @@ public:
   /// The open transaction changes the record of this storage key.
   void changed(std::string_view key, const core::record_usage& before,
                const core::record_usage& after);
+  /// Records have changed from unknown versions.
+  void invalidate() {
+    ledger_.invalidate();
+  }
   void committed() override;
   void rolled_back() override {
     changes_.clear();

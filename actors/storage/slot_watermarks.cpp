@@ -208,6 +208,14 @@ void slot_watermarks::look_again_at_all(uint32_t group) {
     look_again({group, static_cast<uint16_t>(slot)});
 }
 
+bool slot_watermarks::has_unscanned_slots() const {
+  for (const auto& group : groups_)
+    for (const auto& x : group.slots)
+      if (x.due.expired_ms == 0 && x.due.gone_ms == 0)
+        return true;
+  return false;
+}
+
 status slot_watermarks::keep(storage::session& session,
                              const core::group_slot& at) {
   const auto& x = *find(at);

@@ -71,6 +71,8 @@ public:
   /// The slot must be scanned again.
   void look_again(const core::group_slot& at);
   void look_again_at_all(uint32_t group);
+  /// Whether a slot awaits its first scan, or one after `look_again`.
+  bool has_unscanned_slots() const;
 
   /// Stores the watermark of a slot, unless it is stored already. Call this in
   /// the transaction that purges a record of the slot.

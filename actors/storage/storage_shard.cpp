@@ -1,6 +1,7 @@
 #include "covey/actors/storage/storage_shard.hpp"
 
 #include "covey/actors/storage/batch_scheduler.hpp"
+#include "covey/actors/storage/record_patcher.hpp"
 #include "covey/actors/storage/shard_upkeep.hpp"
 #include "covey/actors/storage/shard_versions.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
@@ -112,6 +113,7 @@ private:
                        readers_.table,
                        {context_, transaction_, durability_, metadata_,
                         records_, scheduler_, ranges_}};
+  record_patcher patcher_{context_, transaction_, metadata_};
   uint64_t last_kept_commit_ = 0;
   bool closed_cleanly_ = false;
 };
@@ -287,6 +289,14 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
     },
     [this](const slot_removal& removal) {
       return upkeep_.remove_slot(removal);
+    },
+    [this](record_patch& patch) {
+      if (scheduler_.is_closed()
+          || transaction_.session().pace(context_.config.shard).stopped)
+        return std::string{};
+      auto end = patcher_.apply(std::move(patch));
+      durability_.request_flush(transaction_.sequence());
+      return end;
     },
     [this](const watermark_list& proven) {
       upkeep_.raise_watermarks(proven);

@@ -52,6 +52,19 @@ key_range sweeper::slot_cursor::unread() const {
           storage::slot_begin(at.group, at.slot + 1u)};
 }
 
+sweeper::~sweeper() {
+  set_emptying(false);
+}
+
+void sweeper::start() {
+  const auto& all = context_.view->keyspaces();
+  // A restart may have interrupted the work.
+  set_emptying(context_.config.purge_rows_per_tick != 0
+               && std::any_of(all.begin(), all.end(), [](const auto& x) {
+                    return !x.is_linearizable() && x.emptied_us != 0;
+                  }));
+}
+
 void sweeper::tick() {
   if (context_.config.purge_rows_per_tick != 0)
     sweep(true);
@@ -67,6 +80,7 @@ range_query sweeper::plan() {
   auto more = true;
   while (more && cursors_.size() < max_planned_slots)
     more = plan_slot();
+  check_emptying();
   for (const auto& cursor : cursors_)
     query.ranges.push_back(cursor.unread());
   return query;
@@ -92,6 +106,19 @@ bool sweeper::plan_slot() {
   return false;
 }
 
+void sweeper::set_emptying(bool is_emptying) {
+  auto& count = context_.node->disk.emptying_shards;
+  if (std::exchange(is_emptying_, is_emptying))
+    --count;
+  if (is_emptying)
+    ++count;
+}
+
+void sweeper::check_emptying() {
+  if (is_emptying_ && cursors_.empty() && !watermarks_.has_unscanned_slots())
+    set_emptying(false);
+}
+
 size_t sweeper::check_backlog() {
   const auto& config = context_.config;
   const auto& node = context_.node;
@@ -111,13 +138,17 @@ void sweeper::sweep(bool plans_more) {
   std::vector<row_change> changes;
   while (!budget.spent() && (!cursors_.empty() || (plans_more && plan_slot())))
     // A failed scan is retried at the next tick.
-    if (!scan_slot(now_ms, budget, changes))
+    if (!scan_slot(now_ms, budget, changes)) {
+      // An erasure must not wait for records that cannot be read.
+      set_emptying(false);
       break;
+    }
   if (!changes.empty() && !commit(changes)) {
     for (const auto& change : changes)
       watermarks_.look_again(change.at);
     abandon_plan();
   }
+  check_emptying();
   // The backlog ends when nothing more is due.
   if (!plans_more && cursors_.empty())
     plan_slot();
@@ -249,8 +280,10 @@ void sweeper::view_changed(const core::cluster_view& previous) {
   watermarks_.adopt(transaction_, *context_.view);
   for (const auto& keyspace : context_.view->keyspaces()) {
     const auto* old = previous.find_keyspace(keyspace.id);
-    if (old != nullptr && old->emptied_us != keyspace.emptied_us)
+    if (old != nullptr && old->emptied_us != keyspace.emptied_us) {
       watermarks_.look_again_at_all(keyspace.group);
+      set_emptying(context_.config.purge_rows_per_tick != 0);
+    }
   }
   // A planned slot may have lost its watermark.
   abandon_plan();

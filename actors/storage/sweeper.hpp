@@ -23,7 +23,12 @@ public:
           slot_watermarks& watermarks, record_store& records,
           durability_queue& durability)
     : context_(context), transaction_(transaction), watermarks_(watermarks),
-      records_(records), durability_(durability) {}
+      records_(records), durability_(durability) {
+    start();
+  }
+  ~sweeper();
+  sweeper(const sweeper&) = delete;
+  sweeper& operator=(const sweeper&) = delete;
 
   /// Plans and sweeps, on an engine whose scans need no reader.
   void tick();
@@ -49,6 +54,10 @@ private:
     key_range unread() const;
   };
 
+  void start();
+  /// Publishes whether values of an emptied keyspace may remain.
+  void set_emptying(bool is_emptying);
+  void check_emptying();
   /// Adds the next slot that is due and has records. False if there is none.
   bool plan_slot();
   /// Publishes the backlog, and returns the row limit that follows from it.
@@ -81,6 +90,7 @@ private:
   uint64_t busy_since_us_ = 0;
   /// How far a watermark lies before the start of its proof.
   uint64_t proof_lag_ms_ = 0;
+  bool is_emptying_ = false;
 };
 
 } // namespace covey

@@ -47,8 +47,10 @@ rows_page table_reader_state::read(const rows_query& query) {
       slot.damaged = true;
     return true;
   };
-  page.ok = session->scan(query.table, query.from, query.to, visit)
-            == storage::status::ok;
+  auto result = session->scan(query.table, query.from, query.to, visit);
+  // The slots before a damaged block can still get their trees.
+  more = more || (storage::is_damage(result) && rows > 0);
+  page.ok = result == storage::status::ok || more;
   page.end = page.ok && !more;
   if (page.end && query.filter)
     page.filter = std::exchange(filter, nullptr);

@@ -74,6 +74,8 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
       result.push_back(m.name() + " is sick: its " + core::resource_of(cause)
                        + " is slow, so other replicas lead its partitions; "
                          "check that machine");
+  for (auto& text : survey.damage_warnings())
+    result.push_back(std::move(text));
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
   std::string standbys;

@@ -31,6 +31,7 @@ int run_user(const options& opts, client& kv);
 int run_ring(const options& opts, client& kv);
 int run_may_stop(const options& opts, client& kv);
 int run_repair(const options& opts, client& kv);
+int run_compact(const options& opts, client& kv);
 int run_moves(const options& opts, client& kv);
 int run_clients(const options& opts, client& kv);
 int run_autoscale(const options& opts, client& kv);

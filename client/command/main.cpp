@@ -64,6 +64,7 @@ int run(const options& opts) {
     {"describe", run_describe},
     {"apply", run_apply},
     {"repair", run_repair},
+    {"compact", run_compact},
     {"moves", run_moves},
     {"clients", run_clients},
     {"autoscale", run_autoscale},

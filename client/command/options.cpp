@@ -227,6 +227,24 @@ void add_repair(CLI::App& app, raw_options& raw) {
     ->option_text("A-B");
 }
 
+void add_compact(CLI::App& app, options& out) {
+  auto& compact = add_command(
+    app, "compact", "Erase deleted data from the files of all nodes now",
+    "Each node removes what was deleted before the command from its tables and "
+    "logs,\n"
+    "which rewrites most of its data while it serves requests. The command "
+    "then "
+    "lists\n"
+    "where copies may remain. Interrupting it does not stop the nodes.\n"
+    "Exit codes: 0 all nodes have erased, 3 some node has not, 5 permission "
+    "denied.\n"
+    "Examples:\n"
+    "  covey compact\n"
+    "  covey compact n2 --json");
+  compact.add_option("NAME", out.key, "Compact only this member")
+    ->option_text(" ");
+}
+
 void add_import(CLI::App& app, import_arguments& out, raw_options& raw) {
   auto& import = add_command(
     app, "import", "Import JSON Lines, Redis data or a DynamoDB export",
@@ -443,6 +461,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     ->option_text("SECONDS");
   add_upgrade(app, out);
   add_repair(app, raw);
+  add_compact(app, out);
   add_moves(app, out);
   add_backups(app, out);
   add_command(

@@ -70,6 +70,8 @@ void partition_survey::add(const wire::StatusReply& reply) {
   auto& totals = members_[reply.node()];
   totals.replicas = static_cast<uint64_t>(reply.partitions_size());
   totals.elections = statistic_named(reply, "raft.elections");
+  totals.damaged_ranges = statistic_named(reply, "engine.damaged_ranges");
+  totals.lost_ranges = statistic_named(reply, "engine.lost_ranges");
   table_.add(reply);
   for (const auto& x : reply.partitions())
     if (x.has_copy())
@@ -186,6 +188,22 @@ std::string partition_survey::load_table() const {
                 std::to_string(x.aborts())});
   }
   return '\n' + result.str() + omitted_line(rows.size(), max_load_rows);
+}
+
+std::vector<std::string> partition_survey::damage_warnings() const {
+  std::vector<std::string> result;
+  for (const auto& [name, totals] : members_)
+    if (totals.lost_ranges != 0)
+      result.push_back(
+        name
+        + " has a damaged block of which no reachable replica has a "
+          "good copy, and its log names the keys; start any member "
+          "that is down, or restore the keyspace from a backup");
+    else if (totals.damaged_ranges != 0)
+      result.push_back(name
+                       + " is repairing a damaged block; if this lasts, start, "
+                         "replace or remove any member that is down");
+  return result;
 }
 
 std::string partition_survey::problem_lines() const {

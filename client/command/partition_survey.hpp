@@ -47,6 +47,8 @@ public:
 
   /// A line for each keyspace that has partitions without a leader.
   std::vector<std::string> leaderless() const;
+  /// The members with damaged ranges of which no replica has a good copy.
+  std::vector<std::string> damage_warnings() const;
   /// Whether any follower lacks committed entries.
   bool has_lag() const;
   /// Why stopping `member` could interrupt a partition, one line per reason.
@@ -59,6 +61,8 @@ private:
   struct member_totals {
     uint64_t replicas = 0;
     uint64_t elections = 0;
+    uint64_t damaged_ranges = 0;
+    uint64_t lost_ranges = 0;
   };
 
   /// Whether the voter `name` of a partition with a leader does its part, by

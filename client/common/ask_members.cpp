@@ -21,6 +21,7 @@ using steady = std::chrono::steady_clock;
 
 struct survey {
   std::vector<node_address> nodes;
+  wire::StatusRequest request;
   network::tls_files tls;
   network::login_secret login;
   steady::time_point until;
@@ -55,8 +56,7 @@ void ask(caf::event_based_actor* self, const std::shared_ptr<survey>& all,
   };
   auto met = [=](const gateway_actor& gateway) {
     if (gateway)
-      self->request(gateway, all->left(), wire::StatusRequest{})
-        .then(told, failed);
+      self->request(gateway, all->left(), all->request).then(told, failed);
     else
       failed(caf::make_error(errc::unavailable,
                              std::string{"the node is starting"}));
@@ -79,7 +79,8 @@ void ask(caf::event_based_actor* self, const std::shared_ptr<survey>& all,
 
 std::vector<wire::StatusReply>
 ask_members(const std::vector<node_address>& nodes,
-            const cluster_options& access, std::chrono::milliseconds patience) {
+            const cluster_options& access, std::chrono::milliseconds patience,
+            const wire::StatusRequest& request) {
   std::vector<wire::StatusReply> result;
   auto system = borrow_system(access.tls, access.login);
   for (size_t from = 0; from < nodes.size(); from += max_at_once) {
@@ -87,6 +88,7 @@ ask_members(const std::vector<node_address>& nodes,
     auto first = nodes.begin() + static_cast<ptrdiff_t>(from);
     auto n = std::min(max_at_once, nodes.size() - from);
     all->nodes.assign(first, first + static_cast<ptrdiff_t>(n));
+    all->request = request;
     all->tls = access.tls;
     all->login = access.login;
     all->until = steady::now() + patience;

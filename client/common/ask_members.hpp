@@ -14,6 +14,7 @@ namespace covey::client {
 /// asked side by side, the others after them.
 std::vector<wire::StatusReply>
 ask_members(const std::vector<node_address>& nodes,
-            const cluster_options& access, std::chrono::milliseconds patience);
+            const cluster_options& access, std::chrono::milliseconds patience,
+            const wire::StatusRequest& request = {});
 
 } // namespace covey::client

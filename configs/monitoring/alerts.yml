@@ -132,6 +132,37 @@ groups:
             other replicas.
           runbook: docs/how-to/recover.md#repair-a-failing-file
 
+      - alert: CoveyDataDamaged
+        expr: covey_engine_damaged_ranges > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair a damaged block"
+          action: >-
+            Requests for those keys may fail. Start or replace any member that is down. Otherwise read the node's log, which names the
+            keys, and restore the keyspace from a backup.
+          runbook: docs/how-to/recover.md#repair-a-damaged-block
+
+      - alert: CoveyScrubOverdue
+        expr: covey_engine_scrub_age_seconds > 2 * (covey_engine_scrub_interval_seconds > 0)
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not checked all its data for two intervals"
+          action: >-
+            Look for read errors in the node's log. If there are none, the disk is too slow for the data: raise
+            storage.scrub-interval-s, or add nodes.
+          runbook: docs/how-to/recover.md#repair-a-damaged-block
+
+      - alert: CoveyErasureOverdue
+        expr: covey_engine_erasure_age_seconds > (covey_engine_erase_interval_seconds > 0)
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has kept deleted data for longer than storage.erase-interval-s"
+          action: Run 'covey compact NAME', which erases the data or says what prevents that.
+          runbook: docs/how-to/erase.md
+
       - alert: CoveyCompactionLags
         expr: >-
           covey_engine_runs > 20

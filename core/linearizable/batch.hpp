@@ -119,6 +119,10 @@ inline constexpr std::string_view feed = "f";
 inline constexpr std::string_view unlocked = "u";
 /// To the leader: the sender serves too many stale reads for a merge.
 inline constexpr std::string_view stale_load = "s";
+/// These two continue with a `rows_request` or a `rows_reply`. They need
+/// `feature::range_repair`. No logged epoch begins with these bytes.
+inline constexpr std::string_view rows_request = {"\x80\0R", 3};
+inline constexpr std::string_view rows_reply = {"\x80\0P", 3};
 } // namespace notice
 
 struct group_message {

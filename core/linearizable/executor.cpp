@@ -119,7 +119,8 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       && !is_planted(options_.planted, raft::planted_bug::forget_replies);
   if (is_remembered) {
     auto last = retries_.last_batch(sender, x);
-    if (x.number < last.number)
+    if (x.number < last.number
+        || (x.number == last.number && last.results.empty()))
       return std::nullopt;
     if (x.number == last.number)
       return std::move(last.results);
@@ -179,9 +180,20 @@ bool executor::has_rows_to_delete(uint64_t date_ms, bool may_expire,
   auto monotonic_ms = now_ms();
   return (splits_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
          || splits_.has_chores(split) || retries_.has_chores(monotonic_ms)
-         || rows_.pins().find_idle(monotonic_ms)
-         || transactions_.intents().has_overdue(monotonic_ms)
+         || has_abandoned_work()
          || rows_.feed().has_chores(feed, date_ms, may_expire);
+}
+
+bool executor::has_abandoned_work() const {
+  auto monotonic_ms = now_ms();
+  return rows_.pins().find_idle(monotonic_ms)
+         || transactions_.intents().has_overdue(monotonic_ms);
+}
+
+void executor::release_abandoned_work(const execution_context& context) {
+  if (auto id = rows_.pins().find_idle(now_ms()))
+    rows_.pins().release(*id);
+  transactions_.intents().expire(context, now_ms());
 }
 
 size_t executor::do_chores(execution_context context, size_t budget) {
@@ -205,9 +217,7 @@ size_t executor::delete_rows(const execution_context& context, size_t budget) {
   budget += share;
   if (budget == 0)
     return 0;
-  if (auto id = rows_.pins().find_idle(now_ms()))
-    rows_.pins().release(*id);
-  transactions_.intents().expire(context, now_ms());
+  release_abandoned_work(context);
   auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
   swept += splits_.do_chores(context, budget);
   return swept + retries_.do_chores(now_ms(), budget)

@@ -6,6 +6,7 @@
 #include "covey/core/linearizable/operation_runner.hpp"
 #include "covey/core/linearizable/retry_memory.hpp"
 #include "covey/core/linearizable/row_sweeper.hpp"
+#include "covey/core/linearizable/session_sweeper.hpp"
 #include "covey/core/linearizable/splits/partition_splits.hpp"
 #include "covey/core/linearizable/transactions/participant.hpp"
 
@@ -28,7 +29,7 @@ public:
            uint64_t last_index);
 
   /// Returns the encoded results of at least the first item, or nothing if the
-  /// sender has moved on to a later batch. The caller must not reveal them
+  /// sender has moved on or given up long ago. The caller must not reveal them
   /// before the open entry is committed and its leadership is confirmed. They
   /// are empty if the context's meter has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
@@ -45,6 +46,12 @@ public:
   /// they are done.
   bool owes_chores() const {
     return owed_chores_ > 0 || (evictor_.is_behind() && splits_.may_sweep());
+  }
+  /// The chores that end idle pins and overdue transactions. They scan no rows.
+  bool has_abandoned_work() const;
+  void release_abandoned_work(const execution_context& context);
+  session_sweeper& sessions() {
+    return sessions_;
   }
   uint64_t take_evictions() {
     return evictor_.take_count();
@@ -109,6 +116,7 @@ private:
   const executor_options& options_;
   leader_rows rows_;
   retry_memory retries_;
+  session_sweeper sessions_{rows_, options_.request_retention_ms, now_ms()};
   row_sweeper sweeper_;
   evictor evictor_{rows_, sweeper_};
   partition_splits splits_;

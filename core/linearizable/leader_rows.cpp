@@ -41,6 +41,20 @@ leader_rows::leader_rows(row_reader& stored, uint64_t now_ms)
   damaged_ = damaged_ || feed_.is_damaged();
 }
 
+std::pair<operation_status, std::string_view>
+take_failure(database& db, row_reader& stored, bool was_readable) {
+  auto status = db.status();
+  switch (was_readable ? stored.take_damage() : row_damage::none) {
+    // The router sends it again at its next tick.
+    case row_damage::repairable:
+      return {operation_status::locked, {}};
+    case row_damage::lost:
+      return {operation_status::storage_failed, lost_rows_text};
+    default:
+      return {status, db.error()};
+  }
+}
+
 void leader_rows::mark_open(row x) {
   open_bytes_
     += x->first.size() + (x->second.value ? x->second.value->size() : 0);

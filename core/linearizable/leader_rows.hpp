@@ -34,6 +34,9 @@ public:
   row_reader& reader() {
     return overlay_;
   }
+  row_reader& stored() {
+    return overlay_.below();
+  }
   void put(std::string_view key, std::optional<std::string> value);
   /// Puts `prefix` on the garbage list.
   void add_garbage(std::string_view prefix);
@@ -141,5 +144,10 @@ private:
   std::deque<sealed_entry> sealed_;
   uint64_t last_number_ = 0;
 };
+
+/// The result of an operation whose changes are discarded if it has failed.
+/// `was_readable`: no read of `stored` had failed before it began.
+std::pair<operation_status, std::string_view>
+take_failure(database& db, row_reader& stored, bool was_readable);
 
 } // namespace covey::core

@@ -528,8 +528,9 @@ request_failure failure_of(operation_status status, const std::string& bytes) {
   if (status == operation_status::locked)
     return {
       errc::locked, false,
-      "other transactions have kept the keys locked until the deadline; retry, "
-      "and check that each partition has a majority if this continues"};
+      "other transactions have kept the keys locked until the deadline, or "
+      "the keys are being repaired; retry, and check `covey status` if this "
+      "continues"};
   constexpr std::pair<operation_status, errc> codes[]
     = {{operation_status::key_too_large, errc::key_too_large},
        {operation_status::too_large, errc::value_too_large},

@@ -128,6 +128,7 @@ void operation_runner::run_into(operation_result& out,
   auto start = out.bytes.size();
   auto* meter = context.meter;
   context.random = hash64({}, context.random);
+  auto was_readable = !rows_.stored().failed();
   rows_.atomically(context, [&](database& db) {
     auto counter = db.totals().counter;
     if (meter != nullptr)
@@ -138,7 +139,9 @@ void operation_runner::run_into(operation_result& out,
     limit_result(db, out.bytes.size() - start);
     out.status = db.status();
     if (out.status != operation_status::ok) {
-      out.bytes.erase(start).append(db.error());
+      auto [status, text] = take_failure(db, rows_.stored(), was_readable);
+      out.status = status;
+      out.bytes.erase(start).append(text);
       return;
     }
     if (db.totals().counter != counter)
@@ -299,14 +302,16 @@ operation_result operation_runner::run_page(const operation& x,
   context.may_expire = false;
   if (context.meter != nullptr)
     context.meter->begin_operation();
+  auto was_readable = !rows_.stored().failed();
   pinned_rows rows{rows_.reader(), snapshot};
   database db{rows, *totals, context, rows_.notes()};
   auto page = read(db);
   if (context.meter != nullptr)
     obey(context.meter->end_operation(), db);
-  if (db.status() != operation_status::ok)
-    return {db.status(), {}, db.error()};
-  return {operation_status::ok, {}, std::move(page)};
+  if (db.status() == operation_status::ok)
+    return {operation_status::ok, {}, std::move(page)};
+  auto [status, text] = take_failure(db, rows_.stored(), was_readable);
+  return {status, {}, std::string{text}};
 }
 
 operation_result operation_runner::run_feed(const feed_request& x,

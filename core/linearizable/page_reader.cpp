@@ -45,6 +45,8 @@ public:
 
 private:
   static constexpr size_t max_rows = 2048;
+  /// A key's row has its value, which is read even if the page omits it.
+  static constexpr size_t max_omitted_bytes = 2 << 20;
 
   /// The page ends at the last key, unless some keys lie beyond `places`.
   void look_up(const std::vector<std::string>& keys, const key_span& places) {
@@ -66,6 +68,7 @@ private:
     auto factor = slot == last_slot ? 2U : 1U;
     if (rows_ > 0
         && (bytes_ >= factor * request_.max_bytes || rows_ >= factor * max_rows
+            || read_bytes_ >= bytes_ + factor * max_omitted_bytes
             || (limit_ != 0 && heads.size() >= limit_))) {
       is_full = true;
       if (slot != last_slot)
@@ -74,6 +77,7 @@ private:
       return false;
     }
     ++rows_;
+    read_bytes_ += value.size();
     last_slot = slot;
     last_key = key;
     // The key was created after the pin.
@@ -101,6 +105,7 @@ private:
   size_t limit_;
   size_t rows_ = 0;
   size_t bytes_ = 0;
+  size_t read_bytes_ = 0;
 };
 
 /// Adds the collection or its next part to the page, and sets the page's

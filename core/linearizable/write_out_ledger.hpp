@@ -33,6 +33,10 @@ public:
   uint64_t written(uint32_t space) const {
     return logs_.at(space).written;
   }
+  /// `take_trimmable` has returned the entries up to this index.
+  uint64_t trimmed(uint32_t space) const {
+    return logs_.at(space).trimmed;
+  }
   /// Whether anything was applied since the last `freeze`.
   bool has_news() const {
     return has_news_;

@@ -75,6 +75,21 @@ bool awaits_durable_piece(const group_state& group, uint64_t stored) {
          && group.durable < stored && group.commit <= stored;
 }
 
+/// No replica that is worth waiting for needs the entries up to `unneeded`.
+void trim_log(group_state& group, uint64_t unneeded, uint64_t stored_applied) {
+  auto& log = group.entries;
+  auto index = std::max(log.base().index, unneeded);
+  auto limit = std::min(stored_applied, log.base().index + max_trimmed_entries);
+  // Only the entry tells that the applied index lies between pieces.
+  if (limit == group.applied && group.is_between_pieces())
+    --limit;
+  while (index < limit
+         && log.bytes_between(index, group.applied)
+              > group.settings.retained_bytes)
+    ++index;
+  log.trim_to(std::min(index, limit));
+}
+
 /// Whether a vote or a vote request waits for the disk.
 template <class Writes>
 bool has_unflushed_vote(const std::vector<message>& held,
@@ -171,6 +186,18 @@ void node::drain() {
   group_.draining = true;
   campaign_.reset();
   wake();
+}
+
+void node::renew_term() {
+  if (!leader_)
+    return;
+  // This is no failure that should begin a probation.
+  auto lost = lost_leaderships_;
+  if (may_campaign(group_, follower_))
+    start_campaign(false);
+  else
+    enter_term(group_.term + 1);
+  lost_leaderships_ = lost;
 }
 
 void node::wake() {
@@ -434,22 +461,6 @@ void node::flushed(uint64_t write) {
       group_.outbox.push_back(std::move(x));
 }
 
-void node::trim_log() {
-  auto& log = group_.entries;
-  auto index = std::max(log.base().index, leader_ ? leader_->trim_index()
-                                                  : follower_.trim_index());
-  auto limit
-    = std::min(stored_.applied, log.base().index + max_trimmed_entries);
-  // Only the entry tells that the applied index lies between pieces.
-  if (limit == group_.applied && group_.is_between_pieces())
-    --limit;
-  while (index < limit
-         && log.bytes_between(index, group_.applied)
-              > group_.settings.retained_bytes)
-    ++index;
-  log.trim_to(std::min(index, limit));
-}
-
 void node::collect_writes(output& out, bool may_postpone) {
   const auto& log = group_.entries;
   auto base = log.base().index;
@@ -504,7 +515,8 @@ output node::take_output(bool may_send_pages, bool may_postpone,
     check_failed(broken, __FILE__, __LINE__);
   apply_committed(group_, std::min(stored_.last, follower_.truncation()),
                   may_apply_piece, out);
-  trim_log();
+  trim_log(group_, leader_ ? leader_->trim_index() : follower_.trim_index(),
+           stored_.applied);
   if (leader_)
     out.needs_hurry = leader_->flush(may_send_pages);
   else

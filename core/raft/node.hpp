@@ -75,6 +75,8 @@ public:
   }
   /// Hands over leadership and stops campaigning.
   void drain();
+  /// Ends this leader's term, and campaigns for the next one at once.
+  void renew_term();
   void receive(message x);
   /// May be skipped while `is_asleep`. The tick brings no excused leader or
   /// replica closer to a timeout.
@@ -143,7 +145,6 @@ private:
   void on_vote_request(const message& from, const vote_request& x);
   void on_vote_reply(voter_id from, const vote_reply& x);
   void on_leader_message(message& x);
-  void trim_log();
   void collect_writes(output& out, bool may_postpone);
 
   group_state group_;

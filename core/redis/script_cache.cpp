@@ -25,6 +25,10 @@ bool script_cache::make_room(const account& own, size_t bytes) {
 
 bool script_cache::load(const std::string& user, const std::string& sha,
                         const std::string& source) {
+  // Otherwise every user that ever loaded a script would keep an account.
+  if (accounts_.count(user) == 0)
+    for (auto i = accounts_.begin(); i != accounts_.end();)
+      i = i->second.scripts.empty() ? accounts_.erase(i) : std::next(i);
   auto& own = accounts_[user];
   auto bytes = cost(source);
   if (auto i = loaded_.find(sha); i != loaded_.end()) {

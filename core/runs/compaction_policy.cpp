@@ -51,15 +51,21 @@ std::optional<merge_plan> merge_by_size(const manifest& x, size_t count) {
 std::optional<merge_plan> plan_merge(const manifest& x,
                                      const table_condition& condition) {
   auto unfinished = unfinished_merge(x);
-  if (!unfinished && !x.runs.empty()
-      && (x.is_converting()
+  auto free_runs
+    = std::min(unfinished ? unfinished->first_input(x) : x.runs.size(),
+               condition.readable_runs);
+  if (!x.runs.empty() && free_runs == x.runs.size()
+      && (x.is_converting() || condition.merges_all
           || is_wasteful(condition.garbage.in_runs, x.bytes(), condition)))
     return merge_plan{0, x.runs.size(), false};
+  if (unfinished
+      && unfinished->first_input(x) + unfinished->inputs
+           > condition.readable_runs)
+    unfinished.reset();
   // A merge by size frees no space, so a full disk postpones it.
   if (condition.disk_full && x.runs.size() < slowdown_runs)
     return unfinished;
-  auto by_size
-    = merge_by_size(x, unfinished ? unfinished->first_input(x) : x.runs.size());
+  auto by_size = merge_by_size(x, free_runs);
   return by_size ? by_size : unfinished;
 }
 

@@ -28,6 +28,11 @@ struct table_condition {
   /// No recent writes.
   bool idle = false;
   bool disk_full = false;
+  /// An erasure needs a merge of all runs.
+  bool merges_all = false;
+  /// Only so many of the newest runs can be merged, because the next one has
+  /// damage that is not repaired.
+  size_t readable_runs = SIZE_MAX;
 };
 
 /// The merge to work on next, if any. A merge of newer, smaller runs interrupts

@@ -85,7 +85,7 @@ struct merge_plan {
   size_t first_input(const manifest& x) const {
     return x.runs.size() - older - inputs - (started ? 1 : 0);
   }
-  /// Deletion markers are needed as long as an older run may have their keys.
+  /// Whether it drops all deletion markers, because there is no older run.
   bool drops_markers() const {
     return older == 0;
   }

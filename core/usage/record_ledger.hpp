@@ -36,6 +36,12 @@ public:
   bool needs_scan() const {
     return needs_scan_;
   }
+  /// Records have changed without `apply`.
+  void invalidate() {
+    needs_scan_ = true;
+    scanned_.clear();
+    cursor_.clear();
+  }
 
   /// As of the last `set_emptied`. Every `record_usage` must be based on it.
   uint64_t emptied_us(uint32_t keyspace) const;

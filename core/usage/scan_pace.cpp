@@ -21,13 +21,13 @@ bool scan_pace::is_due(uint64_t now_us, bool is_urgent) {
 }
 
 void scan_pace::finish(const scan_step& x, uint64_t now_us) {
-  constexpr uint64_t scrub_slowdown = 32;
+  constexpr uint64_t recount_slowdown = 32;
   constexpr uint64_t max_burst_us = 200'000;
   constexpr uint64_t retry_us = 5 * scan_second_us;
   constexpr uint64_t rest_us = scan_second_us * 3600 * 6;
   paid_until_us_
     = std::max(paid_until_us_, now_us - std::min(now_us, max_burst_us))
-      + x.work * (is_urgent_ ? 1 : scrub_slowdown) * scan_second_us
+      + x.work * (is_urgent_ ? 1 : recount_slowdown) * scan_second_us
           / work_per_s_;
   if (x.has_failed)
     paid_until_us_ = std::max(paid_until_us_, now_us + retry_us);

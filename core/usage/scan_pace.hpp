@@ -23,7 +23,7 @@ struct scan_step {
   bool has_failed = false;
 };
 
-/// Data without a count is read at the full pace. Other data is only scrubbed:
+/// Data without a count is read at the full pace. Other data is only recounted:
 /// it is read at a 32nd of that pace, with hours between two passes. Times are
 /// monotonic.
 class scan_pace {
@@ -44,7 +44,7 @@ private:
   bool is_urgent_ = false;
   /// The time up to which the steps so far have used the pace.
   uint64_t paid_until_us_ = 0;
-  /// Of the next scrub. 0 until the first call.
+  /// Of the next recount. 0 until the first call.
   uint64_t rests_until_us_ = 0;
 };
 

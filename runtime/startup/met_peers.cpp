@@ -5,6 +5,7 @@
 
 #include <initializer_list>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace covey::runtime {
@@ -45,11 +46,36 @@ kept_rows row_of(const std::string& name,
   return {{{name, bytes}}};
 }
 
+/// Removes the rows of members whose indexes have been reused. After an error,
+/// the next start tries again.
+void forget_former_members(storage::session& session,
+                           const core::cluster_view& view) {
+  std::set<std::string> rows;
+  for (const char* kind : {"met/", "written/", "reads-epochs/"}) {
+    auto prefix = storage::kept_row(kind);
+    session.scan(storage::system_table, prefix, storage::end_of_prefix(prefix),
+                 [&rows](std::string_view key, std::string_view) {
+                   rows.emplace(key);
+                   return true;
+                 });
+  }
+  for (const auto& m : view.epoch().members)
+    for (const auto& name :
+         {storage::met_name(m.id), written_row(m.id), epoch_format_row(m.id)})
+      rows.erase(storage::kept_row(name));
+  if (rows.empty() || session.begin() != storage::status::ok)
+    return;
+  for (const auto& key : rows)
+    session.remove(storage::system_table, key);
+  session.commit();
+}
+
 } // namespace
 
 void load_met_peers(storage::engine& engine, const node_context& node) {
   auto session = engine.open_session();
   auto view = node.newest_view();
+  forget_former_members(*session, *view);
   for (core::member_index m = 0; m < view->members(); ++m) {
     const auto& id = view->at(m).id;
     if (auto run = read_integers(*session, storage::met_name(id), 1))

@@ -9,7 +9,7 @@
 
 namespace covey::runtime {
 
-/// Fills in what was kept of the members.
+/// Fills in what was kept of the members, and removes that of former ones.
 void load_met_peers(storage::engine& engine, const node_context& node);
 
 /// The row that keeps the newest run met.

@@ -220,6 +220,10 @@ storage::wiredtiger_options engine_options_of(const node_config& config) {
   engine.checkpoint_log_mb = config.storage.checkpoint_log_mb;
   engine.checkpoint_interval_s = config.storage.checkpoint_interval_s;
   engine.min_free_mb = config.storage.min_free_mb;
+  engine.scrub_interval_s = config.storage.count_rows_per_s != 0
+                              ? config.storage.scrub_interval_s
+                              : 0;
+  engine.erase_interval_s = config.storage.erase_interval_s;
   engine.fsync = config.storage.durability == durability_mode::fsync;
   engine.log = [](const std::string& line, bool alarm) {
     if (alarm)

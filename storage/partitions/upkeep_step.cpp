@@ -5,8 +5,6 @@ namespace covey::storage {
 namespace {
 
 constexpr size_t max_step_bytes = 1 << 20;
-/// A smaller write-out is cheaper to log than to keep as a sorted run.
-constexpr size_t min_unlogged_bytes = 512 << 10;
 
 using row_names = std::vector<std::pair<table_id, std::string>>;
 
@@ -46,6 +44,10 @@ status take_doomed_rows(upkeep_step& x, session& tables, row_names& out) {
                            bytes += value.size();
                            return has_room();
                          });
+    if (is_damage(result)) {
+      result = status::ok;
+      break;
+    }
     if (!has_room()) {
       range->from = out.back().second + '\0';
       break;
@@ -53,6 +55,27 @@ status take_doomed_rows(upkeep_step& x, session& tables, row_names& out) {
   }
   x.doomed.erase(x.doomed.begin(), range);
   return result;
+}
+
+status write_patch(const row_patch& patch, shared_row_cache& cache,
+                   session& tables) {
+  if (!patch.rows.empty()) {
+    if (auto result = tables.begin(); result != status::ok)
+      return result;
+    tables.make_room();
+    for (const auto& [key, value] : patch.rows)
+      if (value)
+        tables.put(partition_rows_table, key, *value);
+      else
+        tables.remove(partition_rows_table, key);
+    if (auto result = tables.commit(); result != status::ok)
+      return result;
+  }
+  for (const auto& [key, value] : patch.rows)
+    cache.refresh({key, value ? *value : std::string_view{}, !value});
+  // The rewrite of the damaged segment syncs the log before it takes effect.
+  tables.mark_damage(partition_rows_table, patch.range);
+  return status::ok;
 }
 
 status write_next_rows(upkeep_step& x, session& tables, bool skips_log) {
@@ -109,6 +132,12 @@ void upkeep_step::run(session& tables, upkeep_fence& fence) {
   std::unique_lock<std::mutex> lock{fence.running_};
   if (fence.is_closed_)
     return;
+  if (patch) {
+    outcome = write_patch(*patch, *cache, tables);
+    if (outcome != status::ok)
+      return;
+    patch.reset();
+  }
   auto next = *this;
   auto skips_log
     = rows

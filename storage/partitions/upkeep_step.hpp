@@ -5,6 +5,8 @@
 #include "covey/storage/partitions/row_buffer.hpp"
 
 #include <atomic>
+#include <map>
+#include <optional>
 #include <vector>
 
 namespace covey::storage {
@@ -28,22 +30,35 @@ struct key_range {
   std::string to;
 };
 
+/// Makes a range of `partition_rows_table` correct without its damaged blocks.
+struct row_patch {
+  /// No value means a delete.
+  std::map<std::string, std::optional<std::string>> rows;
+  damaged_range range;
+};
+
 /// Writes the next rows of a memtable to the table, and deletes the next rows
 /// of some ranges. Any thread may run it.
 struct upkeep_step {
   using row_list = std::vector<std::pair<std::string, std::string>>;
 
+  /// Written first. Null once that is done.
+  std::shared_ptr<const row_patch> patch;
   /// Null once all its rows are written.
   std::shared_ptr<const memtable> rows;
   /// The first row that is not written yet.
   std::string cursor;
+  /// With at least this many bytes, the memtable becomes a sorted run at once.
+  /// A smaller one is cheaper to log than to keep in files of its own.
+  uint64_t min_unlogged_bytes = 512 << 10;
   /// Rows for which it is false are skipped.
   std::function<bool(std::string_view key)> is_wanted;
   std::shared_ptr<shared_row_cache> cache;
   /// May be empty. Is given the rows before they are written, and returns
   /// further rows for the same table and transaction.
   std::function<row_list(session&, const std::vector<packed_row>&)> account;
-  /// Deleted in order. `run` leaves the ranges that remain.
+  /// Deleted in order. `run` leaves the ranges that remain. A damaged range
+  /// waits for its repair.
   std::vector<key_range> doomed;
   /// For the writes, and again for the deletes.
   size_t max_rows = 0;

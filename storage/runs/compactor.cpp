@@ -1,7 +1,6 @@
 #include "covey/storage/runs/compactor.hpp"
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/runs/dead_rows.hpp"
 #include "covey/storage/runs/merged_rows.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/runs/segment_writer.hpp"
@@ -30,11 +29,13 @@ compactor::compactor(compaction_context& context,
                      std::unique_ptr<wiredtiger_session> session,
                      const std::atomic<bool>& stopping)
   : context_(context), session_(std::move(session)), stopping_(stopping),
-    retired_(context.options) {}
+    retired_(context.options) {
+  session_->disable_cursor_cache();
+}
 
 status compactor::create_next_log(run_table& table) {
   auto uri = log_uri(table.id(), table.active_log() + 1);
-  int code = create_log(session_->handle(), uri);
+  int code = create_log(context_.connection.files, session_->handle(), uri);
   if (code == 0)
     table.next_log_created();
   return report(code);
@@ -49,8 +50,7 @@ status compactor::flush(run_table& table) {
     return report(ENOSPC);
   merged_rows rows{session_->handle(), {}, {}};
   rows.add(*frozen);
-  segment_job job;
-  job.drops_markers = table.view()->runs->manifest.runs.empty();
+  segment_job job{{table.view()->runs, 0}};
   auto result
     = produce(table, rows, job, [&job, next_log](core::runs::manifest& x) {
         x.first_log = next_log;
@@ -73,7 +73,7 @@ status compactor::merge_step(run_table& table,
   auto converts_rows = plan.drops_markers() && runs->manifest.is_converting()
                        && !holds_records(table.id());
   auto usable = usable_bytes(converts_rows ? 1 : merge_reserve_divisor) / 2;
-  segment_job job;
+  segment_job job{{runs, runs->manifest.runs.size() - plan.older}};
   // A merge that has next to nothing left to write ends, and frees its inputs.
   job.is_indivisible = usable < smallest_segment;
   if (job.is_indivisible) {
@@ -81,7 +81,6 @@ status compactor::merge_step(run_table& table,
     if (converts_rows || usable_bytes(rewrite_reserve_divisor) / 2 < usable)
       return report(ENOSPC);
   }
-  job.drops_markers = plan.drops_markers();
   job.byte_limit = std::min(
     usable, core::runs::segment_limit(runs->manifest, table.memtable_limit()));
   merged_rows rows{session_->handle(), {}, {}};
@@ -115,13 +114,17 @@ compactor::plan_rewrite(const run_table& table, uint64_t& cursor) {
 
 status compactor::rewrite(run_table& table, uint64_t id) {
   auto view = table.view();
+  // A crash can lose the unlogged rows of a memtable, so only a full disk lets
+  // them replace anything.
+  if (!context_.connection.disk_full)
+    view = std::make_shared<table_view>(table_view{{}, {}, view->runs});
   auto [run, index] = core::runs::find_segment(view->runs->manifest, id);
   const auto& input = view->runs->manifest.runs[run];
   const auto& old = input.segments[index];
   merged_rows rows{session_->handle(), old.first_key, old.last_key + '\0'};
   rows.add(*view->runs, input);
   newer_keys replaced{session_->handle(), view, run, old.first_key};
-  segment_job job;
+  segment_job job{{view->runs, run + 1, session_->handle()}};
   job.byte_limit = usable_bytes(rewrite_reserve_divisor);
   job.is_indivisible = true;
   job.replaced = &replaced;
@@ -151,7 +154,8 @@ status compactor::produce(run_table& table, merged_rows& rows, segment_job& job,
 
 int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
                              segment_job& job) {
-  segment_writer writer{session_->handle(), context_.options, table, id};
+  segment_writer writer{context_.connection.files, session_->handle(),
+                        context_.options, table, id};
   bool first = true;
   for (packed_row row; rows.next(row); first = false) {
     if (stopping_.load(std::memory_order_relaxed))
@@ -165,7 +169,7 @@ int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
       break;
     }
     // `install` syncs the log, and with it the newer rows in the memtables.
-    if ((row.deleted && job.drops_markers)
+    if ((row.deleted && !job.older.may_contain(row.key))
         || (job.replaced != nullptr && job.replaced->contains(row.key)))
       continue;
     if (int code = writer.add(row); code != 0)
@@ -177,11 +181,15 @@ int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
 int compactor::install(run_table& table, const segment_job& job,
                        const manifest_change& change) {
   auto next = std::make_shared<run_set>();
-  if (job.output)
-    if (int code = segment::open(session_->handle(), table.id(), *job.output,
-                                 next->files[job.output->id]);
+  if (job.output) {
+    auto& file = next->files[job.output->id];
+    if (int code
+        = segment::open(session_->handle(), table.id(), *job.output, file);
         code != 0)
       return code;
+    if (file->is_damaged())
+      return EIO;
+  }
   std::lock_guard<std::mutex> lock{context_.manifest_mutex};
   auto old = table.view()->runs;
   next->manifest = old->manifest;
@@ -214,7 +222,9 @@ uint64_t compactor::usable_bytes(uint64_t reserve_divisor) const {
 }
 
 status compactor::report(int code) {
-  auto failed = code != 0 && code != ECANCELED;
+  // Damage has its own reports, and the next plan avoids it.
+  auto failed
+    = code != 0 && code != ECANCELED && !is_damage(status_of_read(code));
   auto no_space = code == ENOSPC || code == EDQUOT;
   if (failed && !failing_)
     context_.connection.log(

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/storage/runs/dead_rows.hpp"
 #include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/runs/run_table.hpp"
 #include "covey/storage/wiredtiger_session.hpp"
@@ -12,9 +13,6 @@
 #include <mutex>
 
 namespace covey::storage {
-
-class merged_rows;
-class newer_keys;
 
 /// What the compactors of a store share.
 struct compaction_context {
@@ -52,16 +50,27 @@ public:
   /// `measure_garbage`.
   std::optional<core::runs::segment_garbage>
   plan_rewrite(const run_table& table, uint64_t& cursor);
-  /// Replaces a segment with a copy without its dead rows. Only for the
-  /// compactor that merges.
+  /// Replaces a segment with a copy without its dead rows, needless markers and
+  /// repaired damage. Only for the compactor that merges.
   status rewrite(run_table& table, uint64_t id);
   /// Removes replaced files that are no longer read.
   void remove_retired_files();
+  /// Any thread may call it.
+  bool has_retired_files() const {
+    return !retired_.empty();
+  }
+  /// For reads between the other calls.
+  WT_SESSION* session() {
+    return session_->handle();
+  }
 
 private:
   struct segment_job {
+    explicit segment_job(older_keys keys) : older(std::move(keys)) {}
+
+    /// Markers of other keys are dropped.
+    older_keys older;
     uint64_t byte_limit = UINT64_MAX;
-    bool drops_markers = false;
     /// Fails at the limit, instead of ending the segment there.
     bool is_indivisible = false;
     /// If set, rows with these keys are dropped.

@@ -37,7 +37,8 @@ newer_keys::newer_keys(WT_SESSION* session,
                        std::shared_ptr<const table_view> view, size_t runs,
                        std::string_view from)
   : view_(std::move(view)), rows_(session, from, {}) {
-  rows_.add(*view_->active);
+  if (view_->active)
+    rows_.add(*view_->active);
   if (view_->frozen)
     rows_.add(*view_->frozen);
   for (size_t i = 0; i < runs; ++i)
@@ -49,6 +50,23 @@ bool newer_keys::contains(std::string_view key) {
   while (has_row_ && row_.key < key)
     has_row_ = rows_.next(row_);
   return has_row_ && row_.key == key;
+}
+
+bool older_keys::may_contain(std::string_view key) {
+  const auto& runs = set_->manifest.runs;
+  auto hash = core::hash64(key);
+  for (auto i = first_run_; i < runs.size(); ++i) {
+    const auto* info = set_->candidate(runs[i], key, hash);
+    if (info == nullptr)
+      continue;
+    const auto& file = *set_->files.at(info->id);
+    auto found = presence::absent;
+    if (session_ == nullptr || info->is_unconverted() || file.is_damaged()
+        || file.get(session_, key, found, value_) != 0
+        || found != presence::absent)
+      return true;
+  }
+  return false;
 }
 
 std::vector<core::runs::segment_garbage>

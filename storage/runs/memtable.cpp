@@ -75,6 +75,8 @@ void memtable::write(const packed_row& row, uint64_t key_hash) {
   pending_.push_back(x);
   increase(bytes_, sizeof(version) + row.value.size());
   increase(written_bytes_, row.size());
+  if (row.deleted)
+    increase(written_markers_, 1);
 }
 
 void memtable::commit() {

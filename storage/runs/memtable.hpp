@@ -109,6 +109,10 @@ public:
   uint64_t replaced_bytes() const {
     return replaced_bytes_;
   }
+  /// The deletion markers that were written, even if replaced or rolled back.
+  uint64_t written_markers() const {
+    return written_markers_;
+  }
 
 private:
   static std::optional<packed_row> row_at(const entry& x, uint64_t snapshot);
@@ -126,6 +130,7 @@ private:
   std::atomic<uint64_t> bytes_{0};
   std::atomic<uint64_t> written_bytes_{0};
   std::atomic<uint64_t> replaced_bytes_{0};
+  std::atomic<uint64_t> written_markers_{0};
   /// Has views of the keys that follow the entries.
   key_sorter order_;
 };

@@ -1,5 +1,7 @@
 #include "covey/storage/runs/merged_rows.hpp"
 
+#include "covey/storage/wiredtiger_blocks.hpp"
+
 #include <algorithm>
 #include <vector>
 
@@ -8,7 +10,9 @@ namespace covey::storage {
 class merged_rows::source {
 public:
   virtual ~source() = default;
-  /// Returns WT_NOTFOUND at the end. `out` is valid until the next call.
+  /// Returns WT_NOTFOUND at the end. `out` is valid until the next call. With
+  /// the error of a damaged range, it has the key at which the range is
+  /// entered.
   virtual int next(packed_row& out) = 0;
 };
 
@@ -63,14 +67,17 @@ class run_source final : public merged_rows::source {
 public:
   run_source(WT_SESSION* session, const run_set& set,
              const core::runs::run_info& run, const std::string& from,
-             std::string_view to)
+             std::string_view to, bool skips_damage, uint64_t damage_number)
     : session_(session), set_(set), run_(run), to_(to),
-      position_(std::max(from, run.from)), segment_(run.seek(position_)) {}
+      position_(std::max(from, run.from)), segment_(run.seek(position_)),
+      skips_damage_(skips_damage), damage_number_(damage_number) {}
 
   int next(packed_row& out) override {
     if (rest_.empty())
-      if (int code = read_chunk(); code != 0)
+      if (int code = read_chunk(); code != 0) {
+        out = {position_, {}};
         return code;
+      }
     if (!core::runs::take_row(rest_, out))
       return WT_TRY_SALVAGE;
     if (rest_.empty())
@@ -82,19 +89,31 @@ private:
   static constexpr size_t max_chunk_bytes = 256 << 10;
 
   int read_chunk() {
-    for (; segment_ < run_.segments.size(); ++segment_) {
+    while (segment_ < run_.segments.size()) {
       const auto& info = run_.segments[segment_];
-      if (info.ends_before(position_))
+      if (info.ends_before(position_)) {
+        ++segment_;
         continue;
+      }
       position_ = std::max(position_, info.first_key);
       if (!to_.empty() && position_ >= to_)
         break;
-      int code = set_.files.at(info.id)->read(session_, position_, chunk_bytes_,
-                                              chunk_.bytes);
+      const auto& file = *set_.files.at(info.id);
+      if (auto range = file.damage().at(position_)) {
+        if (int code = error_in(*range, damage_number_);
+            code != 0 && !skips_damage_)
+          return code;
+        position_ = range->to;
+        continue;
+      }
+      int code = file.read(session_, position_, chunk_bytes_, chunk_.bytes);
+      if (code == bad_block_error)
+        continue;
       chunk_bytes_ = std::min(4 * chunk_bytes_ + 8192, max_chunk_bytes);
       rest_ = chunk_.bytes;
       if (code != 0 || !rest_.empty())
         return code;
+      ++segment_;
     }
     return WT_NOTFOUND;
   }
@@ -106,6 +125,8 @@ private:
   /// Where the next chunk starts.
   std::string position_;
   size_t segment_;
+  bool skips_damage_;
+  uint64_t damage_number_;
   size_t chunk_bytes_ = 0;
   chunk_buffer chunk_;
   std::string_view rest_;
@@ -116,15 +137,17 @@ class descending_run_source final : public merged_rows::source {
 public:
   descending_run_source(WT_SESSION* session, const run_set& set,
                         const core::runs::run_info& run, std::string_view from,
-                        std::string_view to)
-    : session_(session), set_(set), run_(run),
+                        std::string_view to, uint64_t damage_number)
+    : session_(session), set_(set), run_(run), damage_number_(damage_number),
       from_(std::max<std::string_view>(from, run.from)), end_(to),
       segments_(std::min(run.seek(to) + 1, run.segments.size())) {}
 
   int next(packed_row& out) override {
     if (rows_.empty())
-      if (int code = read_block(); code != 0)
+      if (int code = read_block(); code != 0) {
+        out = {end_, {}};
         return code;
+      }
     out = rows_.back();
     rows_.pop_back();
     return out.key < from_ ? WT_NOTFOUND : 0;
@@ -132,15 +155,27 @@ public:
 
 private:
   int read_block() {
-    for (; segments_ > 0 && from_ < end_; --segments_) {
+    while (segments_ > 0 && from_ < end_) {
       const auto& info = run_.segments[segments_ - 1];
       if (info.ends_before(from_))
         break;
-      if (info.first_key >= end_)
+      if (info.first_key >= end_) {
+        --segments_;
         continue;
-      if (int code
-          = set_.files.at(info.id)->read_before(session_, end_, block_.bytes);
-          code != 0)
+      }
+      if (info.ends_before(end_))
+        end_.assign(info.last_key).push_back('\0');
+      const auto& file = *set_.files.at(info.id);
+      if (auto range = file.damage().before(end_)) {
+        if (int code = error_in(*range, damage_number_); code != 0)
+          return code;
+        end_ = range->from;
+        continue;
+      }
+      int code = file.read_before(session_, end_, block_.bytes);
+      if (code == bad_block_error)
+        continue;
+      if (code != 0)
         return code;
       std::string_view rest = block_.bytes;
       for (packed_row row; core::runs::take_row(rest, row);)
@@ -149,6 +184,7 @@ private:
         end_ = rows_.front().key;
         return 0;
       }
+      --segments_;
     }
     return WT_NOTFOUND;
   }
@@ -156,6 +192,7 @@ private:
   WT_SESSION* session_;
   const run_set& set_;
   const core::runs::run_info& run_;
+  uint64_t damage_number_;
   std::string_view from_;
   /// The next block ends before this key.
   std::string end_;
@@ -174,6 +211,11 @@ merged_rows::merged_rows(WT_SESSION* session, std::string_view from,
 
 merged_rows::~merged_rows() = default;
 
+void merged_rows::add(const run_table& table) {
+  view_ = table.view();
+  add(*view_);
+}
+
 void merged_rows::add(const table_view& view) {
   add(*view.active);
   if (view.frozen)
@@ -190,10 +232,11 @@ void merged_rows::add(const memtable& rows) {
 void merged_rows::add(const run_set& set, const core::runs::run_info& run) {
   auto& rows = inputs_.emplace_back().rows;
   if (is_descending_)
-    rows
-      = std::make_unique<descending_run_source>(session_, set, run, from_, to_);
+    rows = std::make_unique<descending_run_source>(session_, set, run, from_,
+                                                   to_, damage_number_);
   else
-    rows = std::make_unique<run_source>(session_, set, run, from_, to_);
+    rows = std::make_unique<run_source>(session_, set, run, from_, to_,
+                                        skips_damage_, damage_number_);
 }
 
 bool merged_rows::next(packed_row& out) {
@@ -201,10 +244,11 @@ bool merged_rows::next(packed_row& out) {
     int code = i->consumed ? i->rows->next(i->row) : 0;
     if (code == WT_NOTFOUND) {
       i = inputs_.erase(i);
-    } else {
-      error_ = code;
-      ++i;
+      continue;
     }
+    if (code != 0)
+      (is_damage(status_of_read(code)) ? i->damage : error_) = code;
+    ++i;
   }
   if (inputs_.empty() || error_ != 0)
     return false;
@@ -217,9 +261,28 @@ bool merged_rows::next(packed_row& out) {
           ->row;
   for (auto& x : inputs_) {
     x.consumed = x.row.key == out.key;
-    bytes_read_ += x.consumed ? x.row.size() : 0;
+    if (!x.consumed)
+      continue;
+    bytes_read_ += x.row.size();
+    if (x.damage != 0) {
+      error_ = x.damage;
+      return false;
+    }
   }
   return is_descending_ ? out.key >= from_ : to_.empty() || out.key < to_;
+}
+
+status scan_table(WT_SESSION* session, const run_table& table,
+                  std::string_view from, std::string_view to, bool skips_damage,
+                  const row_visitor& visit) {
+  merged_rows rows{session, from, to};
+  if (skips_damage)
+    rows.skip_damage();
+  rows.add(table);
+  for (packed_row row; rows.next(row);)
+    if (!row.deleted && !visit(row.key, row.value))
+      break;
+  return status_of_read(rows.error());
 }
 
 } // namespace covey::storage

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/storage/runs/table_view.hpp"
+#include "covey/storage/runs/run_table.hpp"
 
 #include <memory>
 #include <string>
@@ -24,6 +24,14 @@ public:
               order direction = order::ascending);
   ~merged_rows();
 
+  /// Runs that are added later skip their damaged ranges. Otherwise the
+  /// sequence fails when it reaches one that is not repaired.
+  void skip_damage() {
+    skips_damage_ = true;
+  }
+
+  /// Adds its current view, and keeps that alive. Call it at most once.
+  void add(const run_table& table);
   /// Adds its memtables and all its runs.
   void add(const table_view& view);
   void add(const memtable& rows);
@@ -45,15 +53,27 @@ private:
     std::unique_ptr<source> rows;
     packed_row row;
     bool consumed = true;
+    /// Not 0: `row` only has the key at which a damaged range begins.
+    int damage = 0;
   };
 
   WT_SESSION* session_;
   std::string from_;
   std::string to_;
   bool is_descending_;
+  bool skips_damage_ = false;
+  uint64_t damage_number_ = segment_damage::latest_number();
+  std::shared_ptr<const table_view> view_;
   std::vector<input> inputs_;
   int error_ = 0;
   uint64_t bytes_read_ = 0;
 };
+
+using row_visitor = std::function<bool(std::string_view, std::string_view)>;
+
+/// As `session::scan`.
+status scan_table(WT_SESSION* session, const run_table& table,
+                  std::string_view from, std::string_view to, bool skips_damage,
+                  const row_visitor& visit);
 
 } // namespace covey::storage

@@ -48,6 +48,15 @@ public:
     return status::ok;
   }
 
+  void skip_damage(bool skips) override {
+    skips_damage_ = skips;
+  }
+
+  void mark_damage(table_id table, const damaged_range& x) override {
+    if (auto* runs = lease_for(table).table)
+      runs->view()->runs->mark_damage(x);
+  }
+
   write_pace pace(table_id table) override {
     auto* runs = lease_for(table).table;
     return runs != nullptr ? runs->pace() : write_pace{};
@@ -60,8 +69,12 @@ public:
       return trees_->get(table, key, value);
     COVEY_CHECK(open_.rows.empty());
     auto found = presence::absent;
-    if (look_up(*lease.table->view(), key, found) != 0)
-      return trees_->fail(status::failed);
+    int code = repeat_after_repair([&] {
+      found = presence::absent;
+      return look_up(*lease.table->view(), key, found);
+    });
+    if (code != 0)
+      return trees_->fail(status_of_read(code));
     value = buffer_;
     return found == presence::present ? status::ok : status::not_found;
   }
@@ -82,6 +95,8 @@ public:
     auto lease = lease_for(table);
     if (lease.table == nullptr)
       return trees_->scan(table, from, to, visit);
+    if (skips_damage_)
+      return scan_table(trees_->handle(), *lease.table, from, to, true, visit);
     return scan_runs(*lease.table, {std::string{from}, std::string{to}}, false,
                      visit);
   }
@@ -185,11 +200,10 @@ private:
       range = rows_.begin_scan(range.from, range.to, is_descending);
       if (!range.to.empty() && range.from >= range.to)
         return status::ok;
-      auto view = table.view();
       merged_rows rows{trees_->handle(), range.from, range.to,
                        is_descending ? merged_rows::order::descending
                                      : merged_rows::order::ascending};
-      rows.add(*view);
+      rows.add(table);
       packed_row row;
       size_t markers = 0;
       for (auto has_row = find_first_row(rows, range, is_descending, row);
@@ -200,7 +214,7 @@ private:
           break;
       }
       if (markers < long_gap_markers)
-        return rows.error() == 0 ? status::ok : status::failed;
+        return status_of_read(rows.error());
       (is_descending ? range.to : range.from) = row.key;
     }
   }
@@ -227,6 +241,7 @@ private:
   shared_rows& rows_;
   std::function<void()> on_tree_growth_;
   transaction open_;
+  bool skips_damage_ = false;
   std::string buffer_;
 };
 

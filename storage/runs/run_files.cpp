@@ -2,6 +2,7 @@
 
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger_metadata.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -14,8 +15,6 @@
 namespace covey::storage {
 
 namespace {
-
-constexpr std::string_view file_scheme = "file:";
 
 std::string uri_prefix(const char* kind, table_id table) {
   return std::string{file_scheme} + kind + "." + run_table_name(table) + ".";
@@ -80,17 +79,19 @@ std::string path_of(const wiredtiger_options& options, const std::string& uri) {
   return options.directory + "/" + uri.substr(file_scheme.size());
 }
 
-int create_log(WT_SESSION* session, const std::string& uri) {
-  int code = session->create(
-    session, uri.c_str(),
+int create_log(file_creator& files, WT_SESSION* session,
+               const std::string& uri) {
+  int code = files.create(
+    session, uri,
     "key_format=u,value_format=u,leaf_page_max=64KB,leaf_value_max=64MB"
-    ",memory_page_max=4MB,checksum=on");
+    ",memory_page_max=4MB,checksum=on",
+    default_allocation_bytes);
   // The first cursor opens the file, which can wait for a checkpoint.
   return code != 0 ? code : wiredtiger_cursor{session, uri}.close();
 }
 
-int create_segment(WT_SESSION* session, const wiredtiger_options& options,
-                   const std::string& uri) {
+int create_segment(file_creator& files, WT_SESSION* session,
+                   const wiredtiger_options& options, const std::string& uri) {
   // Blocks exceed leaf_value_max, so WiredTiger reads each with one checksummed
   // pread and caches only the leaf pages, which are the index of the blocks.
   // Untruncated keys lead a search directly to the right leaf.
@@ -98,18 +99,20 @@ int create_segment(WT_SESSION* session, const wiredtiger_options& options,
     = "key_format=u,value_format=u,log=(enabled=false),split_pct=100"
       ",leaf_page_max=4KB,internal_page_max=16KB,leaf_key_max=4KB"
       ",leaf_value_max=1KB,internal_key_truncate=false,checksum=on";
-  if (options.compressor != compression::none)
-    config += std::string{",allocation_size=512B,block_compressor="}
-              + to_string(options.compressor);
-  return session->create(session, uri.c_str(), config.c_str());
+  if (options.compressor == compression::none)
+    return files.create(session, uri, config, default_allocation_bytes);
+  constexpr uint32_t compressed_allocation_bytes = 512;
+  config += std::string{",block_compressor="} + to_string(options.compressor);
+  return files.create(session, uri, config, compressed_allocation_bytes);
 }
 
 int list_run_files(WT_SESSION* session, table_id table,
                    std::set<std::string>& out) {
-  return visit_metadata(session, [&out, table](const std::string& uri) {
-    if (is_run_file(uri, table))
-      out.insert(uri);
-  });
+  return visit_metadata(
+    session, [&out, table](const std::string& uri, std::string_view) {
+      if (is_run_file(uri, table))
+        out.insert(uri);
+    });
 }
 
 int remove_unused_files(WT_SESSION* session, const wiredtiger_options& options,
@@ -138,6 +141,7 @@ int remove_unused_files(WT_SESSION* session, const wiredtiger_options& options,
 
 void retired_files::add(std::string uri, std::weak_ptr<const void> readers) {
   files_.push_back({std::move(uri), std::move(readers)});
+  is_empty_ = false;
 }
 
 void retired_files::remove_unread(WT_SESSION* session) {
@@ -146,6 +150,7 @@ void retired_files::remove_unread(WT_SESSION* session) {
   };
   files_.erase(std::remove_if(files_.begin(), files_.end(), removed),
                files_.end());
+  is_empty_ = files_.empty();
 }
 
 } // namespace covey::storage

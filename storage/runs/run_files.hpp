@@ -3,10 +3,11 @@
 
 #pragma once
 
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger_connection.hpp"
 
 #include <wiredtiger.h>
 
+#include <atomic>
 #include <memory>
 #include <set>
 #include <string>
@@ -24,9 +25,10 @@ std::string log_uri(table_id table, uint64_t number);
 std::string path_of(const wiredtiger_options& options, const std::string& uri);
 
 /// Creates a commit log table unless it exists.
-int create_log(WT_SESSION* session, const std::string& uri);
-int create_segment(WT_SESSION* session, const wiredtiger_options& options,
-                   const std::string& uri);
+int create_log(file_creator& files, WT_SESSION* session,
+               const std::string& uri);
+int create_segment(file_creator& files, WT_SESSION* session,
+                   const wiredtiger_options& options, const std::string& uri);
 
 /// The URIs of the segments and commit logs of `table` that WiredTiger knows.
 int list_run_files(WT_SESSION* session, table_id table,
@@ -47,8 +49,9 @@ public:
   void add(std::string uri, std::weak_ptr<const void> readers = {});
   /// Removes what it can. The rest is tried again at the next call.
   void remove_unread(WT_SESSION* session);
+  /// Any thread may call it.
   bool empty() const {
-    return files_.empty();
+    return is_empty_;
   }
 
 private:
@@ -59,6 +62,7 @@ private:
 
   const wiredtiger_options& options_;
   std::vector<file> files_;
+  std::atomic<bool> is_empty_{true};
 };
 
 } // namespace covey::storage

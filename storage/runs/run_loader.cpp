@@ -27,7 +27,8 @@ run_loader::run_loader(wiredtiger_options options,
 failure run_loader::add(table_id table, std::string_view key,
                         std::string_view value) {
   if (!segment_) {
-    segment_.emplace(session_.handle(), options_, table, next_segment_++);
+    segment_.emplace(connection_->files, session_.handle(), options_, table,
+                     next_segment_++);
     segment_limit_
       = core::runs::segment_limit(manifest_, memtable_limit(options_));
   }
@@ -40,7 +41,8 @@ failure run_loader::add(table_id table, std::string_view key,
 failure run_loader::finish(table_id table) {
   int code = segment_ ? finish_segment() : 0;
   if (code == 0)
-    code = create_log(session_.handle(), log_uri(table, manifest_.first_log));
+    code = create_log(connection_->files, session_.handle(),
+                      log_uri(table, manifest_.first_log));
   if (code != 0)
     return explain(code);
   if (save_manifest(session_, table, std::exchange(manifest_, {}))

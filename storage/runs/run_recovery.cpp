@@ -15,8 +15,7 @@ namespace {
 
 class table_recovery {
 public:
-  table_recovery(wiredtiger_session& session,
-                 const wiredtiger_connection& connection,
+  table_recovery(wiredtiger_session& session, wiredtiger_connection& connection,
                  const wiredtiger_options& options, table_id table)
     : session_(session), connection_(connection), options_(options),
       table_(table) {}
@@ -89,7 +88,7 @@ private:
     auto log = log_uri(table_, out.first_log);
     int code = remove_unused_files(session_.handle(), options_, table_, known_);
     if (code == 0)
-      code = create_log(session_.handle(), log);
+      code = create_log(connection_.files, session_.handle(), log);
     if (code != 0)
       return check(log, code);
     known_.insert(log);
@@ -144,7 +143,7 @@ private:
   }
 
   wiredtiger_session& session_;
-  const wiredtiger_connection& connection_;
+  wiredtiger_connection& connection_;
   const wiredtiger_options& options_;
   table_id table_;
   /// The URIs in WiredTiger's metadata, and those that the table needs.
@@ -155,7 +154,7 @@ private:
 } // namespace
 
 failure recover_table(wiredtiger_session& session,
-                      const wiredtiger_connection& connection,
+                      wiredtiger_connection& connection,
                       const wiredtiger_options& options, store_state state,
                       table_id table, recovered_table& out) {
   return table_recovery{session, connection, options, table}.run(state, out);

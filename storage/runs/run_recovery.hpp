@@ -18,7 +18,7 @@ struct recovered_table {
 /// what unfinished flushes and merges left. Without a manifest, the table is
 /// new, or its B-tree or LSM table becomes the only run.
 failure recover_table(wiredtiger_session& session,
-                      const wiredtiger_connection& connection,
+                      wiredtiger_connection& connection,
                       const wiredtiger_options& options, store_state state,
                       table_id table, recovered_table& out);
 

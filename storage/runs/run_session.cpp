@@ -50,6 +50,14 @@ public:
     trees_->release_files();
   }
 
+  void skip_damage(bool skips) override {
+    skips_damage_ = skips;
+  }
+
+  void mark_damage(table_id table, const damaged_range& x) override {
+    tables_.at(table)->view()->runs->mark_damage(x);
+  }
+
   status get(table_id table, std::string_view key,
              std::string_view& value) override {
     return holds_records(table) ? get_hashed(table, hashed(key), value)
@@ -58,8 +66,13 @@ public:
 
   status get_hashed(table_id table, const hashed_key& key,
                     std::string_view& value) override {
-    auto result = read(table, key, true, value);
-    return result ? *result : trees_->fail(status::failed);
+    auto result = repeat_after_repair([&] {
+      return read(table, key, true, value);
+    });
+    if (result)
+      return *result;
+    // Damage concerns this key alone, so the transaction can go on.
+    return is_damage(read_error_) ? read_error_ : trees_->fail(status::failed);
   }
 
   std::optional<status> get_in_memory(table_id table, const hashed_key& key,
@@ -109,17 +122,8 @@ public:
     if (!holds_records(table))
       return trees_->scan(table, from, to, visit);
     COVEY_CHECK(written_.empty());
-    auto view = tables_.at(table)->view();
-    merged_rows rows{trees_->handle(), from, to};
-    rows.add(*view->active);
-    if (view->frozen)
-      rows.add(*view->frozen);
-    for (const auto& run : view->runs->manifest.runs)
-      rows.add(*view->runs, run);
-    for (packed_row row; rows.next(row);)
-      if (!row.deleted && !visit(row.key, row.value))
-        break;
-    return rows.error() == 0 ? status::ok : status::failed;
+    return scan_table(trees_->handle(), *tables_.at(table), from, to,
+                      skips_damage_, visit);
   }
 
   status
@@ -191,7 +195,10 @@ private:
       if (info == nullptr)
         continue;
       const auto& file = *view->runs->files.at(info->id);
-      auto found = fetched_[table].find(file, key.bytes, buffer_);
+      // A repair would not keep a row that only the cache still has.
+      auto found = file.is_damaged() && file.damage().at(key.bytes)
+                     ? std::nullopt
+                     : fetched_[table].find(file, key.bytes, buffer_);
       if (!found && may_read)
         found = fetch(table, file, key.bytes);
       if (found != presence::absent)
@@ -203,7 +210,9 @@ private:
   std::optional<presence> fetch(table_id table, const segment& file,
                                 std::string_view key) {
     auto found = presence::absent;
-    if (file.get(trees_->handle(), key, found, buffer_) != 0)
+    read_error_
+      = status_of_read(file.get(trees_->handle(), key, found, buffer_));
+    if (read_error_ != status::ok)
       return std::nullopt;
     fetched_[table].keep(file, key, found, buffer_);
     return found;
@@ -251,6 +260,9 @@ private:
   /// The tables that the open transaction has written to.
   std::vector<table_id> written_;
   std::string buffer_;
+  /// Of the last `fetch`.
+  status read_error_ = status::ok;
+  bool skips_damage_ = false;
 };
 
 } // namespace

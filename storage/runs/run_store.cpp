@@ -76,8 +76,7 @@ run_store::thread_pair::thread_pair(run_store& store)
 run_store::run_store(const wiredtiger_options& options,
                      wiredtiger_connection& connection,
                      std::function<void()> sync)
-  : context_{options, connection, std::move(sync)},
-    watches_(options.shards + 1) {
+  : context_{options, connection, std::move(sync)}, cares_(options.shards + 1) {
   do
     threads_.emplace_back(*this);
   while (threads_.size() < options.shards
@@ -135,6 +134,7 @@ failure run_store::add_rows_table(std::function<void()> on_converted) {
   if (!error.empty())
     return error;
   on_converted_ = std::move(on_converted);
+  std::lock_guard<std::mutex> lock{threads_mutex_};
   auto& threads = threads_.emplace_back(*this);
   owned_rows_table_ = adopt(partition_rows_table, std::move(found), threads);
   rows_table_ = owned_rows_table_.get();
@@ -214,55 +214,80 @@ bool run_store::merge_tables(thread_pair& threads) {
   auto progressed = false;
   for (auto* table : threads.tables) {
     auto lock = lock_if_full(merge_mutex_);
-    auto& watch = watches_[std::min(table->id(), context_.options.shards)];
-    auto rewritten = rewrite_segment(threads.merger, *table, watch);
+    auto rewritten = rewrite_segment(threads.merger, *table);
     // A merge would take the space that the next rewrite needs.
     auto may_merge = !rewritten
                      || table->view()->runs->manifest.runs.size()
                           >= core::runs::slowdown_runs;
-    progressed = (may_merge && merge_table(threads.merger, *table, watch))
-                 || rewritten || progressed;
+    progressed
+      = (may_merge && merge_table(threads, *table)) || rewritten || progressed;
     threads.merger.remove_retired_files();
   }
   return progressed;
 }
 
-bool run_store::rewrite_segment(compactor& merger, run_table& table,
-                                table_watch& watch) {
+run_store::table_care& run_store::care_of(const run_table& table) {
+  return cares_[std::min(table.id(), context_.options.shards)];
+}
+
+bool run_store::rewrite_segment(compactor& merger, run_table& table) {
+  auto& watch = care_of(table).watch;
   auto now = table_watch::clock::now();
   auto plan = context_.connection.disk_full && watch.may_rewrite(now)
                 ? merger.plan_rewrite(table, watch.rewrite_cursor)
                 : std::nullopt;
   watch.rewrite_space = plan ? plan->rewrite_space() : 0;
-  if (!plan)
+  auto id = plan ? plan->id : table.view()->runs->find_repaired_segment();
+  if (!id || !watch.may_rewrite(now))
     return false;
-  if (merger.rewrite(table, plan->id) == status::ok)
+  if (merger.rewrite(table, *id) == status::ok)
     return true;
   watch.rewrite_failed(now, table_watch::clock::now());
   return false;
 }
 
-bool run_store::merge_table(compactor& merger, run_table& table,
-                            table_watch& watch) {
+bool run_store::clean_table(thread_pair& threads, run_table& table,
+                            const core::runs::table_condition& condition) {
+  auto runs = table.view()->runs;
+  if (condition.disk_full || runs->manifest.is_converting()
+      || condition.readable_runs < runs->manifest.runs.size())
+    return false;
+  auto id = care_of(table).cleaner.next_segment(
+    threads.merger.session(), *runs, condition.garbage,
+    threads.merge_thread.stopping());
+  runs.reset();
+  return id && threads.merger.rewrite(table, *id) == status::ok;
+}
+
+bool run_store::merge_table(thread_pair& threads, run_table& table) {
+  auto& [watch, cleaner, erasure] = care_of(table);
   auto now = table_watch::clock::now();
+  auto merges_all = erasure.advance(table);
   auto view = table.view();
   const auto& manifest = view->runs->manifest;
   auto condition = watch.observe(*view, now);
   condition.disk_full = context_.connection.disk_full;
+  condition.merges_all = merges_all;
+  cleaner.earn(now, table.flushed_bytes());
   if (watch.may_flush_early(now)
-      && core::runs::flush_frees_space(manifest, condition))
+      && (core::runs::flush_frees_space(manifest, condition)
+          || (!condition.disk_full && !view->frozen
+              && cleaner.takes_flush(*view->active, condition))))
     table.request_freeze();
   auto plan = core::runs::plan_merge(manifest, condition);
   auto converts = plan && plan->drops_markers() && manifest.is_converting();
   auto converts_rows = converts && !holds_records(table.id());
   // The view would keep its memtables alive during the merge.
   view.reset();
-  if (!plan || !watch.may_merge(now) || (converts_rows && awaits_cleanup_))
+  if (!plan)
+    return clean_table(threads, table, condition);
+  if (!watch.may_merge(now) || (converts_rows && awaits_cleanup_))
     return false;
-  if (merger.merge_step(table, *plan) != status::ok) {
+  if (threads.merger.merge_step(table, *plan) != status::ok) {
     watch.merge_failed(now, table_watch::clock::now());
     return false;
   }
+  erasure.note_merge(*plan);
   if (converts)
     context_.connection.log(conversion_progress(table), false);
   if (converts_rows) {
@@ -270,6 +295,24 @@ bool run_store::merge_table(compactor& merger, run_table& table,
     on_converted_();
   }
   return true;
+}
+
+void run_store::request_erasure() {
+  for (const auto* table : all_tables())
+    care_of(*table).erasure.request();
+  std::lock_guard<std::mutex> lock{threads_mutex_};
+  for (auto& x : threads_)
+    x.merge_thread.wake();
+}
+
+bool run_store::is_erasing() const {
+  for (const auto& care : cares_)
+    if (care.erasure.is_running())
+      return true;
+  std::lock_guard<std::mutex> lock{threads_mutex_};
+  return std::any_of(threads_.begin(), threads_.end(), [](const auto& x) {
+    return x.flusher.has_retired_files() || x.merger.has_retired_files();
+  });
 }
 
 uint64_t run_store::disk_bytes() const {
@@ -288,16 +331,16 @@ uint64_t run_store::working_space() const {
 
 uint64_t run_store::rewrite_space() const {
   uint64_t result = 0;
-  for (const auto& watch : watches_)
-    result = std::max<uint64_t>(result, watch.rewrite_space);
+  for (const auto& care : cares_)
+    result = std::max<uint64_t>(result, care.watch.rewrite_space);
   return result;
 }
 
 void run_store::add_statistics(statistics& out) const {
   auto figures = figures_of(all_tables());
   uint64_t garbage = 0;
-  for (const auto& watch : watches_)
-    garbage += watch.garbage_bytes();
+  for (const auto& care : cares_)
+    garbage += care.watch.garbage_bytes();
   out.insert(out.end(), {{"memtable_bytes", figures.memtable_bytes},
                          {"runs", figures.most_runs},
                          {"segments", figures.segments},

@@ -6,7 +6,9 @@
 #include "covey/storage/background_worker.hpp"
 #include "covey/storage/runs/compactor.hpp"
 #include "covey/storage/runs/fetched_rows.hpp"
+#include "covey/storage/runs/marker_cleaner.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
+#include "covey/storage/runs/table_erasure.hpp"
 #include "covey/storage/runs/table_watch.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 
@@ -51,6 +53,18 @@ public:
   /// A session of WiredTiger's own tables.
   std::unique_ptr<wiredtiger_session> open_trees();
 
+  /// The record tables, and the partitions' rows once they are sorted runs.
+  std::vector<const run_table*> all_tables() const;
+
+  /// Starts a `table_erasure` of each table. None may be running.
+  void request_erasure();
+  /// Until those have ended, and all replaced files are removed.
+  bool is_erasing() const;
+  /// What merges and rewrites have written so far.
+  uint64_t merged_bytes() const {
+    return context_.merged_bytes;
+  }
+
   /// Of the segments and commit logs.
   uint64_t disk_bytes() const;
   /// Disk space that flushes and merges may need before they free any.
@@ -60,6 +74,13 @@ public:
   void add_statistics(statistics& out) const;
 
 private:
+  /// What the thread that merges a table keeps about it.
+  struct table_care {
+    table_watch watch;
+    marker_cleaner cleaner;
+    table_erasure erasure;
+  };
+
   /// Two threads, and the tables that only they flush and merge.
   struct thread_pair {
     explicit thread_pair(run_store& store);
@@ -74,15 +95,18 @@ private:
   std::unique_ptr<run_table> adopt(table_id id, recovered_table found,
                                    thread_pair& threads);
   void start(thread_pair& threads);
-  std::vector<const run_table*> all_tables() const;
+  table_care& care_of(const run_table& table);
   /// Locks `mutex` only on a full disk. The reserve has room for a step of
   /// every table, but below it each step plans with all the space that is left.
   std::unique_lock<std::mutex> lock_if_full(std::mutex& mutex) const;
   /// These return whether there may be more to do at once.
   bool flush_tables(thread_pair& threads);
   bool merge_tables(thread_pair& threads);
-  bool merge_table(compactor& merger, run_table& table, table_watch& watch);
-  bool rewrite_segment(compactor& merger, run_table& table, table_watch& watch);
+  bool merge_table(thread_pair& threads, run_table& table);
+  /// The segment that a full disk or a repair needs rewritten, if any.
+  bool rewrite_segment(compactor& merger, run_table& table);
+  bool clean_table(thread_pair& threads, run_table& table,
+                   const core::runs::table_condition& condition);
 
   compaction_context context_;
   std::vector<std::unique_ptr<run_table>> tables_;
@@ -93,12 +117,14 @@ private:
   /// By shard.
   std::deque<fetched_rows> fetched_;
   /// By shard, and last for the partitions' rows.
-  std::vector<table_watch> watches_;
+  std::vector<table_care> cares_;
   bool has_started_ = false;
   std::mutex flush_mutex_;
   std::mutex merge_mutex_;
   /// The partitions' rows have the last pair to themselves.
   std::deque<thread_pair> threads_;
+  /// Held while a pair is added, and while another thread visits all pairs.
+  mutable std::mutex threads_mutex_;
 };
 
 } // namespace covey::storage

@@ -71,12 +71,18 @@ void run_table::request_freeze() {
   freeze_if_due();
 }
 
-status run_table::await_flush() {
-  std::unique_lock<std::mutex> lock{mutex_};
+uint64_t run_table::request_flush() {
+  std::lock_guard<std::mutex> lock{mutex_};
   auto has_commits = view_->active->commits() != 0;
   auto next_log = log_ + (has_commits ? 1 : 0);
   freeze_requested_ = freeze_requested_ || has_commits;
   freeze_if_due();
+  return next_log;
+}
+
+status run_table::await_flush() {
+  auto next_log = request_flush();
+  std::unique_lock<std::mutex> lock{mutex_};
   auto is_flushed = [this, next_log] {
     return view_->runs->manifest.first_log >= next_log;
   };
@@ -97,6 +103,7 @@ void run_table::publish(std::shared_ptr<const run_set> runs, bool flushed) {
   std::shared_ptr<const table_view> old;
   std::lock_guard<std::mutex> lock{mutex_};
   old = view_;
+  flushed_bytes_ += flushed ? old->frozen->written_bytes() : 0;
   view_ = std::make_shared<table_view>(
     table_view{old->active, flushed ? nullptr : old->frozen, std::move(runs)});
   ++view_number_;

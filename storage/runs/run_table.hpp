@@ -52,11 +52,18 @@ public:
   bool has_next_log() const;
   /// Freezes the memtable as soon as possible, even if it is not full.
   void request_freeze();
+  /// Freezes the memtable soon if it has any commits. The runs have all commits
+  /// so far once their `first_log` has reached the result.
+  uint64_t request_flush();
   /// Waits until the runs have all commits so far. Fails if flushes do.
   status await_flush();
   /// Reports the outcome of the last attempt to flush.
   void set_flush_status(status x);
 
+  /// The size of the memtables that were flushed so far.
+  uint64_t flushed_bytes() const {
+    return flushed_bytes_;
+  }
   /// `flushed`: the runs now contain the frozen memtable.
   void publish(std::shared_ptr<const run_set> runs, bool flushed);
 
@@ -71,6 +78,7 @@ private:
   std::condition_variable room_;
   std::shared_ptr<const table_view> view_;
   std::atomic<uint64_t> view_number_{0};
+  std::atomic<uint64_t> flushed_bytes_{0};
   uint64_t log_;
   std::string log_uri_;
   bool has_next_log_ = false;

@@ -1,21 +1,15 @@
 #include "covey/storage/runs/segment.hpp"
 
+#include "covey/storage/runs/block_search.hpp"
 #include "covey/storage/runs/run_files.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
+
+#include <cerrno>
 
 namespace covey::storage {
 
 namespace {
 
 using core::runs::packed_row;
-
-/// Moves to the only block that can hold `key`.
-bool seek_block(wiredtiger_cursor& cursor, std::string_view key) {
-  std::string wanted;
-  wanted.reserve(key.size() + 1);
-  wanted.append(1, block_key_prefix).append(key);
-  return cursor.seek_floor(wanted);
-}
 
 /// Removes the rows before `key` from a block. False if it is malformed.
 bool skip_to(std::string_view& block, std::string_view key) {
@@ -28,6 +22,9 @@ bool skip_to(std::string_view& block, std::string_view key) {
 
 /// Moves to the last key that is less than `end`.
 bool seek_last_before(wiredtiger_cursor& cursor, std::string_view end) {
+  // The block at `end` may be damaged, and this does not read it.
+  if (end.size() > 1 && end.back() == '\0')
+    return cursor.seek_floor(end.substr(0, end.size() - 1));
   return cursor.seek_floor(end) && (cursor.key() != end || cursor.previous());
 }
 
@@ -42,17 +39,39 @@ int segment::open(WT_SESSION* session, table_id table,
                   std::shared_ptr<const segment>& out) {
   auto result = std::make_shared<segment>();
   result->uri_ = segment_uri(table, info.id);
+  result->first_key_ = info.first_key;
+  result->last_key_ = info.last_key;
+  result->is_unconverted_ = info.is_unconverted();
   wiredtiger_cursor cursor{session, result->uri_};
+  if (cursor.error() == bad_block_error)
+    result->damage_.add(info.first_key, info.last_key + '\0');
   if (!info.is_unconverted() && cursor.find(summary_key))
     result->summary_ = core::runs::segment_summary::decode(cursor.value());
-  if (cursor.error() != 0)
+  if (cursor.error() != 0 && cursor.error() != bad_block_error)
     return cursor.error();
-  if (!info.is_unconverted() && !result->summary_)
+  if (!info.is_unconverted() && !result->summary_ && cursor.error() == 0)
     return WT_TRY_SALVAGE;
   if (!holds_records(table))
     result->hot_blocks_ = std::make_unique<hot_blocks>();
   out = std::move(result);
   return 0;
+}
+
+void segment::locate_damage(WT_SESSION* session, std::string_view key) const {
+  const std::vector<std::string> none;
+  damage_search search{session, uri_, first_key_, last_key_,
+                       summary_ ? summary_->samples() : none};
+  if (auto found = search.run(key))
+    damage_.add(found->first, found->second);
+}
+
+int segment::check_read(WT_SESSION* session, std::string_view key,
+                        int code) const {
+  if (code != bad_block_error || damage_.at(key))
+    return code;
+  locate_damage(session, key);
+  // Otherwise the same bytes have read differently twice.
+  return damage_.at(key) ? code : EIO;
 }
 
 template <class Use>
@@ -86,7 +105,7 @@ int segment::visit_block(WT_SESSION* session, std::string_view key,
 int segment::get(WT_SESSION* session, std::string_view key, presence& found,
                  std::string& value) const {
   found = presence::absent;
-  if (!summary_) {
+  if (is_unconverted_) {
     wiredtiger_cursor cursor{session, uri_};
     if (cursor.find(key)) {
       found = presence::present;
@@ -94,19 +113,27 @@ int segment::get(WT_SESSION* session, std::string_view key, presence& found,
     }
     return cursor.error();
   }
-  return visit_block(session, key, [&](std::string_view rows) {
+  if (auto range = damage_.at(key))
+    return error_in(*range);
+  int code = visit_block(session, key, [&](std::string_view rows) {
     if (packed_row row; core::runs::take_row(rows, row) && row.key == key) {
       found = row.deleted ? presence::deleted : presence::present;
       value.assign(row.value);
     }
   });
+  return check_read(session, key, code);
 }
 
 int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
                   std::string& rows) const {
   rows.clear();
-  if (!summary_)
-    return read_unconverted(session, from, bytes, rows);
+  return is_unconverted_
+           ? read_unconverted(session, from, bytes, rows)
+           : check_read(session, from, read_blocks(session, from, bytes, rows));
+}
+
+int segment::read_blocks(WT_SESSION* session, std::string_view from,
+                         size_t bytes, std::string& rows) const {
   if (bytes == 0)
     return visit_block(session, from, [&rows](std::string_view found) {
       rows.assign(found);
@@ -121,20 +148,27 @@ int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
   while (rows.size() <= bytes && cursor.next()
          && cursor.key() != end_of_blocks_key)
     rows.append(cursor.value());
-  return cursor.error();
+  // The caller may not need the rows of a bad block that was only read ahead.
+  return cursor.error() == bad_block_error && !rows.empty() ? 0
+                                                            : cursor.error();
 }
 
 int segment::read_before(WT_SESSION* session, std::string_view end,
                          std::string& rows) const {
   rows.clear();
   wiredtiger_cursor cursor{session, uri_};
-  if (!summary_) {
+  if (is_unconverted_) {
     if (seek_last_before(cursor, end))
       core::runs::append_row(rows, {cursor.key(), cursor.value()});
     return cursor.error();
   }
-  if (!seek_last_before(cursor, block_key_prefix + std::string{end}))
-    return error_or_damage(cursor);
+  if (!seek_last_before(cursor, block_key_prefix + std::string{end})) {
+    if (cursor.error() != bad_block_error)
+      return error_or_damage(cursor);
+    cursor.close();
+    locate_damage(session, end);
+    return damage_.before(end) ? bad_block_error : EIO;
+  }
   auto block = cursor.value();
   auto rest = block;
   if (!skip_to(rest, end))

@@ -6,6 +6,7 @@
 #include "covey/core/runs/segment_summary.hpp"
 #include "covey/storage/engine.hpp"
 #include "covey/storage/runs/hot_blocks.hpp"
+#include "covey/storage/runs/segment_damage.hpp"
 
 #include <wiredtiger.h>
 
@@ -16,18 +17,12 @@
 
 namespace covey::storage {
 
-/// Keys of the WiredTiger rows in a segment. DO NOT CHANGE.
-inline constexpr char block_key_prefix = 'b';
-/// An empty row, so that stepping past the last block does not load the
-/// summary.
-inline constexpr std::string_view end_of_blocks_key = "e";
-inline constexpr std::string_view summary_key = "s";
-
 /// What one segment says about a key.
 enum class presence : uint8_t { absent, deleted, present };
 
 /// Shared between threads, each with its own session. Functions that return an
-/// int return WiredTiger's error code.
+/// int return WiredTiger's error code. A read that meets a bad block adds its
+/// range to `damage`, and returns `bad_block_error`.
 class segment {
 public:
   /// Opens the file and loads its summary.
@@ -38,12 +33,21 @@ public:
   const std::string& uri() const {
     return uri_;
   }
-  /// Nothing for the table of a store that is being converted.
+  /// Nothing for the table of a store that is being converted, and if the
+  /// summary is damaged.
   const std::optional<core::runs::segment_summary>& summary() const {
     return summary_;
   }
   bool may_contain(uint64_t key_hash) const {
     return !summary_ || summary_->may_contain(key_hash);
+  }
+
+  segment_damage& damage() const {
+    return damage_;
+  }
+  /// Whether the file should be replaced once its damage is repaired.
+  bool is_damaged() const {
+    return !damage_.empty() || (!summary_ && !is_unconverted_);
   }
 
   /// Sets `value` if the key is present. `key` must not precede the segment's
@@ -52,7 +56,8 @@ public:
           std::string& value) const;
   /// Replaces `rows` with the packed rows from `from` on, until they exceed
   /// `bytes`. `from` must not precede the segment's first key. No rows means
-  /// that the segment has ended.
+  /// that the segment has ended. Unlike `get`, this and the next function leave
+  /// it to the caller to skip the ranges in `damage`.
   int read(WT_SESSION* session, std::string_view from, size_t bytes,
            std::string& rows) const;
 
@@ -65,10 +70,20 @@ private:
   /// Passes `use` the rows from `key` on of the first block that has any.
   template <class Use>
   int visit_block(WT_SESSION* session, std::string_view key, Use use) const;
+  int read_blocks(WT_SESSION* session, std::string_view from, size_t bytes,
+                  std::string& rows) const;
+  /// Adds the damage at or next to `key`.
+  void locate_damage(WT_SESSION* session, std::string_view key) const;
+  /// Passes on the result of a read at `key`, once any damage there is known.
+  int check_read(WT_SESSION* session, std::string_view key, int code) const;
   int read_unconverted(WT_SESSION* session, std::string_view from, size_t bytes,
                        std::string& rows) const;
 
   std::string uri_;
+  std::string first_key_;
+  std::string last_key_;
+  bool is_unconverted_ = false;
+  mutable segment_damage damage_;
   std::optional<core::runs::segment_summary> summary_;
   /// Only for the partitions' rows, whose collections are read in order.
   std::unique_ptr<hot_blocks> hot_blocks_;

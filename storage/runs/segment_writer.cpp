@@ -1,7 +1,7 @@
 #include "covey/storage/runs/segment_writer.hpp"
 
+#include "covey/storage/runs/block_search.hpp"
 #include "covey/storage/runs/run_files.hpp"
-#include "covey/storage/runs/segment.hpp"
 
 #include <cerrno>
 #include <fcntl.h>
@@ -23,10 +23,11 @@ constexpr size_t write_back_bytes = 256 << 10;
 
 } // namespace
 
-segment_writer::segment_writer(WT_SESSION* session,
+segment_writer::segment_writer(file_creator& files, WT_SESSION* session,
                                const wiredtiger_options& options,
                                table_id table, uint64_t id)
-  : session_(session), options_(options), uri_(segment_uri(table, id)) {
+  : files_(files), session_(session), options_(options),
+    uri_(segment_uri(table, id)) {
   info_.id = id;
 }
 
@@ -41,7 +42,7 @@ segment_writer::~segment_writer() {
 }
 
 int segment_writer::create() {
-  if (int code = create_segment(session_, options_, uri_); code != 0)
+  if (int code = create_segment(files_, session_, options_, uri_); code != 0)
     return code;
   file_ = ::open(path_of(options_, uri_).c_str(), O_WRONLY | O_CLOEXEC);
   if (file_ < 0)

@@ -4,6 +4,7 @@
 
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
+#include "covey/storage/file_creator.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
 
@@ -16,8 +17,9 @@ namespace covey::storage {
 /// finished. Functions return WiredTiger's error code.
 class segment_writer {
 public:
-  segment_writer(WT_SESSION* session, const wiredtiger_options& options,
-                 table_id table, uint64_t id);
+  segment_writer(file_creator& files, WT_SESSION* session,
+                 const wiredtiger_options& options, table_id table,
+                 uint64_t id);
   ~segment_writer();
   segment_writer(const segment_writer&) = delete;
   segment_writer& operator=(const segment_writer&) = delete;
@@ -37,6 +39,7 @@ private:
   bool ends_block_before(size_t row_size) const;
   int write_block();
 
+  file_creator& files_;
   WT_SESSION* session_;
   const wiredtiger_options& options_;
   std::string uri_;

@@ -35,6 +35,43 @@ run_set::candidate(const core::runs::run_info& run, std::string_view key,
            : nullptr;
 }
 
+std::vector<damaged_range> run_set::unrepaired_damage() const {
+  std::vector<damaged_range> result;
+  for (const auto& run : manifest.runs)
+    for (const auto& info : run.segments)
+      for (auto& range : files.at(info.id)->damage().unrepaired(run.from))
+        result.push_back(std::move(range));
+  std::sort(result.begin(), result.end(), [](const auto& x, const auto& y) {
+    return x.from < y.from;
+  });
+  return result;
+}
+
+void run_set::mark_damage(const damaged_range& x) const {
+  for (const auto& [id, file] : files)
+    file->damage().mark(x);
+}
+
+size_t run_set::readable_runs() const {
+  for (size_t i = 0; i < manifest.runs.size(); ++i)
+    for (const auto& info : manifest.runs[i].segments)
+      if (!files.at(info.id)
+             ->damage()
+             .unrepaired(manifest.runs[i].from)
+             .empty())
+        return i;
+  return manifest.runs.size();
+}
+
+std::optional<uint64_t> run_set::find_repaired_segment() const {
+  for (const auto& run : manifest.runs)
+    for (const auto& info : run.segments)
+      if (const auto& file = *files.at(info.id);
+          file.is_damaged() && file.damage().unrepaired(run.from).empty())
+        return info.id;
+  return std::nullopt;
+}
+
 std::optional<packed_row> table_view::find_in_memory(std::string_view key,
                                                      uint64_t snapshot) const {
   auto row = active->find(key, snapshot);

@@ -22,6 +22,14 @@ struct run_set {
   const core::runs::segment_info* candidate(const core::runs::run_info& run,
                                             std::string_view key,
                                             uint64_t key_hash) const;
+
+  /// As `engine::damaged_rows`.
+  std::vector<damaged_range> unrepaired_damage() const;
+  void mark_damage(const damaged_range& x) const;
+  /// How many of the newest runs have no unrepaired damage.
+  size_t readable_runs() const;
+  /// A damaged segment that can now be rewritten, if there is one.
+  std::optional<uint64_t> find_repaired_segment() const;
 };
 
 struct table_view {

@@ -29,6 +29,7 @@ core::runs::table_condition table_watch::observe(const table_view& view,
   result.garbage = garbage_;
   result.memtable_bytes = view.active->written_bytes();
   result.idle = now - last_write_ >= idle_after;
+  result.readable_runs = view.runs->readable_runs();
   return result;
 }
 

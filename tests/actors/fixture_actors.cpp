@@ -96,6 +96,9 @@ played_shard& node_fixture::play_shard() {
                       x->held.end());
         return true;
       },
+      [](const record_patch& patch) {
+        return patch.to;
+      },
       [x](const watermark_list& proven) {
         x->watermarks.insert(x->watermarks.end(), proven.slots.begin(),
                              proven.slots.end());

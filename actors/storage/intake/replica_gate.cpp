@@ -81,7 +81,9 @@ void replica_gate::publish_epoch() const {
   if (node->disk.doubt.is_raised()
       && !disk_allows(node->disk, op, config.planted))
     return errc::disk_lost;
-  if (op.key.size() > config.max_key_bytes)
+  // A repair may start directly after the longest key.
+  if (op.key.size() > config.max_key_bytes
+      && !(op.is<replica_scan>() && op.as<replica_scan>().for_repair))
     return errc::key_too_large;
   if (const auto* scan = op.find<replica_scan>())
     return scan->last_slot >= op.slot && scan->last_slot < core::slot_count

@@ -127,15 +127,20 @@ std::optional<std::string_view> database::get_row(std::string_view key) {
   if (status_ != operation_status::ok)
     return std::nullopt;
   auto result = layer_.get(key);
+  if (!result && status() != operation_status::ok)
+    return std::nullopt;
   return count_read(result ? result->size() : 0) ? result : std::nullopt;
 }
 
 void database::scan_rows(std::string_view from, std::string_view to,
                          const row_visitor& visit) {
-  if (status_ == operation_status::ok)
-    layer_.scan(from, to, [&](std::string_view key, std::string_view value) {
-      return count_read(key.size() + value.size()) && visit(key, value);
-    });
+  if (status_ != operation_status::ok)
+    return;
+  layer_.scan(from, to, [&](std::string_view key, std::string_view value) {
+    return count_read(key.size() + value.size()) && visit(key, value);
+  });
+  if (layer_.failed())
+    fail_damaged();
 }
 
 template <class Write>

@@ -70,6 +70,11 @@ inline constexpr std::string_view over_quota_text
 inline constexpr std::string_view damaged_rows_text
   = "the partition's leader cannot read its data; check its log and disk";
 
+/// The same for `row_damage::lost`. Older gateways recognise the opening words.
+inline constexpr std::string_view lost_rows_text
+  = "the partition's leader cannot read its data: a block is damaged, and no "
+    "reachable replica has a good copy; see 'covey status'";
+
 /// These bound the memory of one operation. A `work_meter` bounds its time.
 struct operation_limits {
   size_t key_bytes = 1024;

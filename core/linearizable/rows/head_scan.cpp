@@ -28,6 +28,8 @@ bool scan_heads(database& db, key_span places, bool is_reverse,
     db.changes().scan_backwards(from, to, count_row);
   else if (from < to)
     db.changes().scan(from, to, count_row);
+  if (db.changes().failed())
+    db.fail_damaged();
   if (is_empty)
     used_key = from;
   if (lock && is_empty && !locks.admits(*lock))

@@ -17,6 +17,15 @@ namespace covey::core {
 using row_visitor
   = std::function<bool(std::string_view key, std::string_view value)>;
 
+/// Why reads have failed, if a damaged block is the only reason.
+enum class row_damage : uint8_t {
+  none,
+  /// Another replica will probably supply the rows.
+  repairable,
+  /// No replica has been able to.
+  lost,
+};
+
 class row_reader {
 public:
   virtual ~row_reader() = default;
@@ -33,6 +42,11 @@ public:
     = 0;
   /// True once a read has failed. Every result since then is meaningless.
   virtual bool failed() const = 0;
+  /// Unless it returns `none`, `failed` is false again. The caller must discard
+  /// all that depends on the reads since the first failure.
+  virtual row_damage take_damage() {
+    return row_damage::none;
+  }
 };
 
 /// The first key after all that begin with `prefix`, which has a byte other
@@ -96,6 +110,9 @@ public:
   std::pair<change_map::iterator, bool> find_or_add(std::string_view key);
   /// Lets `find_or_add` of any layer of this thread reuse a small change.
   static void recycle(change_map::node_type x);
+  row_reader& below() {
+    return below_;
+  }
   change_map& changes() {
     return changes_;
   }

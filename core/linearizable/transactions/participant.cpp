@@ -66,6 +66,7 @@ participant::evaluate(const transaction_step& x, operation& body,
   step_reply reply;
   notes.locks.collect(&touched);
   notes.has_left_range = false;
+  auto was_readable = !rows_.stored().failed();
   // This is kept, so that a key that was seen to have expired stays deleted.
   rows_.atomically(context, [&](database& db) {
     std::string_view unused;
@@ -75,7 +76,8 @@ participant::evaluate(const transaction_step& x, operation& body,
       db.find(key, unused);
     if (context.meter != nullptr)
       obey(context.meter->end_operation(), db);
-    reply = reply_with_status(db.status(), db.error());
+    auto [status, text] = take_failure(db, rows_.stored(), was_readable);
+    reply = reply_with_status(status, std::string{text});
   });
   if (notes.has_left_range)
     reply = {verdict_type::conflict};
@@ -114,8 +116,10 @@ step_reply participant::read(const transaction_step& x, operation& body,
       auto key = row_key::key_at(place);
       reply.tokens.push_back({std::string{key}, watch_token(db, term_, key)});
     }
-    if (db.status() != operation_status::ok)
-      reply = reply_with_status(db.status(), db.error());
+    // A failed read would have ended the evaluation.
+    if (auto [status, text] = take_failure(db, rows_.stored(), true);
+        status != operation_status::ok)
+      reply = reply_with_status(status, std::string{text});
   });
   return reply;
 }

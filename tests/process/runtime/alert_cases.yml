@@ -212,3 +212,26 @@ tests:
       - expr: *firing_nodes
         eval_time: 15m
         exp_samples: [{labels: '{alertname="CoveySlow",instance="slow"}', value: 1}]
+
+  - name: lost ranges, and upkeep that is overdue unless it is turned off
+    interval: 1m
+    input_series:
+      - {series: 'covey_engine_damaged_ranges{instance="lost"}', values: 1x70}
+      - {series: 'covey_engine_damaged_ranges{instance="off"}', values: 0x70}
+      - {series: 'covey_engine_scrub_age_seconds{instance="unscrubbed"}', values: 201x70}
+      - {series: 'covey_engine_scrub_interval_seconds{instance="unscrubbed"}', values: 100x70}
+      - {series: 'covey_engine_scrub_age_seconds{instance="unerased"}', values: 200x70}
+      - {series: 'covey_engine_scrub_interval_seconds{instance="unerased"}', values: 100x70}
+      - {series: 'covey_engine_scrub_age_seconds{instance="off"}', values: 900x70}
+      - {series: 'covey_engine_scrub_interval_seconds{instance="off"}', values: 0x70}
+      - {series: 'covey_engine_erasure_age_seconds{instance="unerased"}', values: 101x70}
+      - {series: 'covey_engine_erase_interval_seconds{instance="unerased"}', values: 100x70}
+      - {series: 'covey_engine_erasure_age_seconds{instance="off"}', values: 900x70}
+      - {series: 'covey_engine_erase_interval_seconds{instance="off"}', values: 0x70}
+    promql_expr_test:
+      - expr: *firing_nodes
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="CoveyDataDamaged",instance="lost"}', value: 1}
+          - {labels: '{alertname="CoveyScrubOverdue",instance="unscrubbed"}', value: 1}
+          - {labels: '{alertname="CoveyErasureOverdue",instance="unerased"}', value: 1}

@@ -34,9 +34,14 @@ covey_crash_test(runs_first_start 12)
 set(many_starts storage.crash.first_start storage.crash.runs_first_start)
 
 # Crashes at the first and last call of each kind. With COVEY_EVERY_CRASH_POINT=1, at all.
-foreach(scenario flush merge recovery from_btree from_lsm)
+foreach(scenario flush merge recovery healing erasure from_btree from_lsm)
+  # The healing lies between the first and the last calls of a start.
+  set(points 2)
+  if(scenario STREQUAL healing)
+    set(points 6)
+  endif()
   add_test(NAME storage.crash.steps.${scenario}
-           COMMAND covey_crash_steps ${scenario} 2 ${disk_model})
+           COMMAND covey_crash_steps ${scenario} ${points} ${disk_model})
   list(APPEND many_starts storage.crash.steps.${scenario})
 endforeach()
 

@@ -9,13 +9,14 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-enum { call_count = 6, kind_count = 6 };
+enum { call_count = 6, kind_count = 8 };
 
 static const char* const calls[call_count]
   = {"create", "write", "sync", "rename", "unlink", "truncate"};
 /* Prefixes of file names. */
 static const char* const kinds[kind_count]
-  = {"run", "log", "data", "LAYOUT", "MARKERS", "WiredTigerLog"};
+  = {"run", "log", "data", "LAYOUT", "MARKERS", "WiredTigerLog",
+     "WiredTiger.", "system"};
 static __thread unsigned passed[call_count][kind_count];
 
 static int index_of(const char* name, const char* const* prefixes, int count) {

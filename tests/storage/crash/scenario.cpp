@@ -1,8 +1,10 @@
 #include "covey/tests/storage/crash/scenario.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/storage/erasure_control.hpp"
 #include "covey/tests/storage/crash/checker.hpp"
 #include "covey/tests/storage/crash/writer.hpp"
+#include "covey/tests/storage/file_ids.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -63,11 +65,28 @@ std::vector<scenario> all_scenarios() {
            "covey.merge unlink run 1",
            {runs, 64, 0, "memtable_flushes", 1},
            {"main unlink run", "main write log", "main sync log"}},
+          {"healing",
+           {runs, 32, 0, "merges", 1, false, true},
+           "",
+           {runs, 64, 0, "memtable_flushes", 1},
+           {"main write WiredTigerLog", "main sync WiredTigerLog",
+            "main write WiredTiger.", "main sync WiredTiger.",
+            "main rename WiredTiger."}},
+          {"erasure",
+           {runs, 64, 3000, "merges", 1},
+           "",
+           {runs, 64, 500, "", 0, true},
+           segment_steps("covey.merge", {"covey.upkeep write system",
+                                         "covey.upkeep sync system",
+                                         "covey.upkeep sync WiredTigerLog",
+                                         "covey.upkeep rename WiredTiger."})},
           conversion("from_btree", table_type::btree),
           conversion("from_lsm", table_type::lsm)};
 }
 
 bool has_reached(engine& store, const phase& x) {
+  if (x.erases)
+    return !store.erasure()->progress().is_running;
   if (x.statistic.empty())
     return true;
   for (const auto& [name, value] : store.read_statistics())
@@ -111,9 +130,15 @@ int run_phase(const phase& x, const std::string& directory, int out) {
   auto session = engine.open_session();
   auto sequence = last_commit(*session, 0);
   auto enough = sequence + x.commits;
+  if (x.erases) {
+    // Otherwise the table might have nothing to merge.
+    write_one(*session, 0, ++sequence);
+    engine.erasure()->begin(true, 0);
+  }
   while (sequence < enough || !has_reached(engine, x)) {
     if (sequence >= enough)
       pause_briefly();
+    session->release_files();
     if (sequence >= enough + max_extra_commits)
       continue;
     for (uint64_t i = 0; i < commits_per_batch; ++i)
@@ -129,6 +154,8 @@ int run_phase(const phase& x, const std::string& directory, int out) {
     pause_briefly();
   session.reset();
   store->close();
+  if (x.ages)
+    test::age_file_ids(directory, 100'000);
   return 0;
 }
 

@@ -19,6 +19,10 @@ struct phase {
   uint64_t commits = 0;
   std::string statistic;
   uint64_t value = 0;
+  /// It also writes until an erasure has ended.
+  bool erases = false;
+  /// Afterwards the store gets the file IDs of an old one.
+  bool ages = false;
 };
 
 struct scenario {

@@ -25,7 +25,8 @@ namespace {
 
 constexpr const char* usage
   = "usage: crash_steps SCENARIO POINTS DISK_MODEL_LIBRARY DISK_MODEL_SCRIPT\n"
-    "  SCENARIO  flush, merge, recovery, from_btree or from_lsm\n"
+    "  SCENARIO  flush, merge, recovery, healing, erasure, from_btree or "
+    "from_lsm\n"
     "  POINTS    crashes per kind of call, from its first call to its last;\n"
     "            with COVEY_EVERY_CRASH_POINT set, at every call\n";
 

@@ -253,6 +253,12 @@ class DamagedRuns(DamagedFiles):
     def settle(self, store):
         self.wait_for(store, "memtable_flushes", 2)
 
+    def test_truncated_table(self):
+        os.truncate(self.path(self.written_table), 4096)
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), "damaged")
+        store.finish()
+
     def test_missing_segment(self):
         self.check_missing(self.written_table)
 

@@ -56,7 +56,10 @@ class DamagedSegments(FaultCase):
         for command, correct in expected.items():
             response = store.ask(command)
             if response is None:
-                self.panics(store, "checksum|run.0|log.0")
+                self.panics(store, "checksum|log.0")
+                return True
+            if "damaged" in response:
+                store.kill()
                 return True
             self.assertEqual(response, correct, command)
         store.kill()
@@ -85,7 +88,9 @@ class DamagedSegments(FaultCase):
     def test_a_flipped_bit_in_a_root_page(self) -> None:
         # Two lists of blocks follow it.
         flip_bit(self.segments[0], self.segments[0].stat().st_size - 3 * 4096 + 50)
-        self.damaged("unable to read root page", *self.defaults)
+        store = self.open()
+        self.assertIn("damaged", store.ask(f"get 0 {DELETED + 1}"))
+        self.assertEqual(store.ask(f"get 0 {ROWS}"), "ok")
 
     def test_a_truncated_file(self) -> None:
         self.check_everywhere(os.truncate)
@@ -103,10 +108,8 @@ class DamagedSegments(FaultCase):
         flip_bit(self.segments[0], self.segments[0].stat().st_size // 2)
         store = self.open("memtable_kb=64")
         store.ask(f"put 0 {ROWS} 300")
-        self.assertEqual(store.wait(), 70, store.lines)
-        # Otherwise the next process would read the block again, and exit again.
-        self.damaged("an earlier process found damage.*run.0", *self.defaults)
-        os.unlink(os.path.join(self.directory, "DAMAGED"))
+        self.wait_for(store, "damaged_ranges", 1)
+        store.finish()
         # Once the file is restored from a copy, nothing is missing.
         shutil.copy(os.path.join(self.intact, self.segments[0].name), self.directory)
         store = self.open()

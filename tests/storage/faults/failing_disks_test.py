@@ -93,13 +93,16 @@ class FailingDisks(FaultCase):
         self.assertEqual(store.ask("count 0"), "10")
         store.finish()
 
-    def test_a_damaged_page_ends_the_process(self):
+    def damage_all_pages(self):
         self.store_rows()
         with open(os.path.join(self.directory, self.table), "r+b") as table:
             size = table.seek(0, os.SEEK_END)
             for offset in range(8192, size, 4096):
                 table.seek(offset + 100)
                 table.write(b"garbage")
+
+    def test_a_damaged_page(self):
+        self.damage_all_pages()
         store = Store(self.directory)
         # Its root page may be read by the opening itself.
         if store.greeting == "opened":
@@ -119,6 +122,12 @@ class FailingDisksWithRuns(FailingDisks):
         store = self.open()
         self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
         self.wait_for(store, "segments")
+        store.finish()
+
+    def test_a_damaged_page(self):
+        self.damage_all_pages()
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), "damaged")
         store.finish()
 
     def test_an_unreadable_segment_at_the_start_proves_no_damage(self):

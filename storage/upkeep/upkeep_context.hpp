@@ -1,0 +1,30 @@
+// What the scrubber and the eraser use of their engine.
+
+#pragma once
+
+#include "covey/storage/runs/run_store.hpp"
+#include "covey/storage/wiredtiger_connection.hpp"
+
+#include <functional>
+#include <vector>
+
+namespace covey::storage {
+
+/// All references outlive the upkeep.
+struct upkeep_context {
+  const wiredtiger_options& options;
+  wiredtiger_connection& connection;
+  /// Null unless the record tables are sorted runs.
+  run_store* runs = nullptr;
+  /// Returns the tables that are WiredTiger's own trees.
+  std::function<std::vector<table_id>()> trees;
+  /// Syncs WiredTiger's log.
+  std::function<void()> sync;
+
+  std::vector<const run_table*> run_tables() const {
+    return runs != nullptr ? runs->all_tables()
+                           : std::vector<const run_table*>{};
+  }
+};
+
+} // namespace covey::storage
