@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/storage/file_creator.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger_file_creator.hpp"
 #include "covey/storage/wiredtiger_file_system.hpp"
 
 #include <wiredtiger.h>

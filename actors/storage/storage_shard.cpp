@@ -1,7 +1,7 @@
 #include "covey/actors/storage/storage_shard.hpp"
 
 #include "covey/actors/storage/batch_scheduler.hpp"
-#include "covey/actors/storage/record_patcher.hpp"
+#include "covey/actors/storage/damage/record_patcher.hpp"
 #include "covey/actors/storage/shard_upkeep.hpp"
 #include "covey/actors/storage/shard_versions.hpp"
 #include "covey/core/cluster/ring/slot.hpp"

@@ -4,9 +4,9 @@
 
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
-#include "covey/storage/file_creator.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger_file_creator.hpp"
 
 #include <optional>
 #include <string>

@@ -69,17 +69,25 @@ core_rule dynamodb/rows        'values|cluster/ring|linearizable/rows|dynamodb/(
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
-# The actors: columns on one base. Only the shard's and Raft's touch the engine, and
+# The actors: columns on one base. Only the shard's and Raft's read and write rows, and
 # none knows sockets.
 for column in node access admin gateway coordinator storage linearizable cache cluster repair scaling survey; do
   engine=
   # Only what the workers of a node share may have a lock.
   locks='|mutex'
   [ $column != node ] || locks=
-  case $column in storage | linearizable) engine='|storage/' ;; esac
+  case $column in
+    storage | linearizable) engine='|storage/' ;;
+    admin) engine='|storage/erasure_control[.]hpp' ;;
+    cluster) engine='|storage/(engine|layout)[.]hpp' ;;
+  esac
   allow actors/$column "(actors/(node|$column)/|messages/(status/)?[^/]*\"|core/$engine)" \
     "caf/io/|openssl|wiredtiger|fstream|iostream|thread$locks"
 done
+
+# The slot mover only asks the engine which ranges are damaged, and opens no session.
+grep -rl '#include "covey/storage/' actors/cluster | grep -vE '/(slot_mover[.]hpp|damage_fetcher[.]cpp)' && bad=1
+grep -rn 'open_[a-z_]*session' actors/cluster && bad=1
 
 grep -rl '#include <mutex' actors/node | grep -vE '/(guarded[.]hpp|clients/)' && bad=1
 

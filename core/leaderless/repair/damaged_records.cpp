@@ -1,7 +1,7 @@
 #include "covey/core/leaderless/repair/damaged_records.hpp"
 
+#include "covey/core/base/bytes.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
-#include "covey/core/leaderless/quorums/scan_page.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/leaderless/repair/purge.hpp"
 
@@ -10,20 +10,29 @@
 namespace covey::core {
 
 std::string encode(const range_page& x) {
-  std::string rows;
-  for (const auto& [key, bytes] : x.records)
-    append_row(rows, key, bytes);
-  return encode_page(x.is_complete ? 1 : 0, x.end, rows);
+  std::string result;
+  byte_writer out{result};
+  out.u8(x.is_complete ? 1 : 0);
+  out.bytes(x.end);
+  for (const auto& [key, bytes] : x.records) {
+    out.bytes(key);
+    out.bytes(bytes);
+  }
+  return result;
 }
 
 std::optional<range_page> decode_range_page(std::string_view bytes) {
-  auto page = decode_page(bytes);
-  if (!page || page->next_slot > 1)
+  byte_reader in{bytes};
+  range_page result;
+  auto flag = in.u8();
+  result.is_complete = flag == 1;
+  result.end = in.bytes();
+  while (in.ok() && in.remaining() > 0) {
+    auto key = in.bytes();
+    result.records.emplace(key, in.bytes());
+  }
+  if (!in.ok() || flag > 1)
     return std::nullopt;
-  range_page result{
-    page->next_slot == 1, std::string{page->next_after_key}, {}};
-  for (const auto& [key, record_bytes] : page->rows)
-    result.records.emplace(key, record_bytes);
   return result;
 }
 

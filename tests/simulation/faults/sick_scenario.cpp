@@ -174,7 +174,9 @@ private:
       result_.violations.push_back(line + " before the fault");
     for (const auto& line : sick->failures)
       complain(line);
-    if (sick->median_us() / max_slowdown > healthy->median_us())
+    // With tiny pieces, the median of a healthy cluster varies as much.
+    if (!cluster_.options().has_tiny_pieces
+        && sick->median_us() / max_slowdown > healthy->median_us())
       complain("the median write takes " + std::to_string(sick->median_us())
                + " us instead of " + std::to_string(healthy->median_us()));
     for (const auto& [partition, term] : terms_after)

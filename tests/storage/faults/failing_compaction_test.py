@@ -86,7 +86,7 @@ class FailingCompaction(FaultCase):
         ballast.write_bytes(bytes(shutil.disk_usage(self.directory).free - (1 << 20)))
         # As if another process took the space after the flush had checked it.
         self.inject("space", 100, self.directory)
-        self.wait_until(lambda: any("WT_CURSOR.insert" in x for x in store.lines), "a write fails")
+        self.wait_until(lambda: any("failed to write" in x for x in store.lines), "a write fails")
         self.wait_for(store, "compaction_failures", store.figure("compaction_failures") + 1)
         self.check_rows(store, 2000)
         ballast.unlink()

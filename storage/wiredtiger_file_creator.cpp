@@ -1,4 +1,4 @@
-#include "covey/storage/file_creator.hpp"
+#include "covey/storage/wiredtiger_file_creator.hpp"
 
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/wiredtiger_metadata.hpp"

@@ -1,4 +1,4 @@
-#include "covey/actors/storage/record_patcher.hpp"
+#include "covey/actors/storage/damage/record_patcher.hpp"
 
 #include "covey/core/leaderless/repair/damaged_records.hpp"
 #include "covey/storage/layout.hpp"
