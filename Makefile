@@ -175,7 +175,7 @@ test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback,
 
 .PHONY: test-guarantees
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
-	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs covey_simulate
 	@$(call run_tests,release,guarantees,4)
 
 .PHONY: test-rollback
