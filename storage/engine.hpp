@@ -222,8 +222,8 @@ public:
     return open_session();
   }
 
-  /// Whether that table may be converted to sorted runs once it outgrows the
-  /// cache. Release 0.4 cannot open the store then. Initially false.
+  /// Whether that table may be converted to sorted runs. Release 0.4 cannot
+  /// open the store then. Initially false.
   virtual void allow_rows_in_runs(bool) {}
 
   /// Whether their rows can be read without waiting for the disk, as of about

@@ -23,12 +23,6 @@ constexpr uint64_t required_divisor = 4;
 
 constexpr size_t rows_per_transaction = 2000;
 
-/// While its pages stay in the cache, a B-tree is faster than sorted runs.
-uint64_t max_tree_bytes(const wiredtiger_options& options) {
-  return options.memtable_kb != 0 ? 4 * (options.memtable_kb << 10)
-                                  : (options.cache_mb << 20) / 2;
-}
-
 } // namespace
 
 row_store::row_store(const wiredtiger_options& options,
@@ -69,10 +63,6 @@ void row_store::begin_if_due() {
   if (!is_allowed_ || !options_.allows_rows_in_runs)
     return;
   auto size = measure_tree();
-  if (size.file - size.free <= max_tree_bytes(options_)) {
-    unconverted_bytes_ = 0;
-    return;
-  }
   auto needed = (options_.min_free_mb << 20) + size.file / required_divisor;
   failure error;
   // The gauge also shows a conversion that cannot begin.
@@ -88,15 +78,12 @@ void row_store::begin_if_due() {
   auto name = describe_table(partition_rows_table);
   if (error.empty())
     connection_.log(name
-                      + " has outgrown the cache, and will be converted to "
-                        "sorted runs while the node serves requests",
+                      + " will be converted to sorted runs while the node "
+                        "serves requests",
                     false);
   else if (!std::exchange(has_warned_, true))
-    connection_.log(name
-                      + " has outgrown the cache, and is slow until it can be "
-                        "converted to sorted runs: "
-                      + error.text,
-                    true);
+    connection_.log(
+      name + " cannot be converted to sorted runs yet: " + error.text, true);
 }
 
 failure row_store::switch_to_runs() {

@@ -1,5 +1,5 @@
-// The rows of the partitions: a B-tree at first, and sorted runs once they
-// outgrow the cache (docs/internals/design/sorted-runs.md).
+// The rows of the partitions: a B-tree at first, and sorted runs as soon as the
+// cluster allows them (docs/internals/design/sorted-runs.md).
 
 #pragma once
 
@@ -28,7 +28,8 @@ public:
   failure recover();
   std::unique_ptr<session> open_session();
   void allow_conversion(bool is_allowed) {
-    is_allowed_ = is_allowed;
+    if (!is_allowed_.exchange(is_allowed) && is_allowed)
+      wake_();
   }
   /// For one thread, once the B-tree exists. Returns whether there is more to
   /// do at once.

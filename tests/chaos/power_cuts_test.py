@@ -12,8 +12,8 @@ from tests.harness.resp import Connection
 
 # A call, the file that it is made on, and the most such calls before the cut.
 STEPS = [
-    ("write", "rows.wt", 20),
-    ("sync", "rows.wt", 1),
+    ("write", "log.rows.*", 3),
+    ("sync", "log.rows.*", 1),
     ("sync", "raft.wt", 1),
     ("sync", "system.wt", 1),
     ("sync", "WiredTiger.wt", 2),

@@ -12,7 +12,7 @@ from tests.harness.node import Node
 from tests.harness.resp import Connection
 
 WAIT_SECONDS = 120
-# With this cache, 12 MB of rows are enough for a conversion.
+# With this cache, 12 MB of rows fill several segments.
 SMALL_CACHE = {"storage.cache-mb": 16, "redis.cluster": "false"}
 COLD_KEYS = 3000
 

@@ -148,9 +148,11 @@ class ColdPartitionsTest(ColdCase):
 
     def test_small_tables_are_loaded_and_then_served_by_the_event_loop(self) -> None:
         self.load("strong", 200)
+        self.done(self.cluster.covey("compact"))
         self.cluster.terminate_all()
-        with open(self.cluster["n1"].data / "rows.wt", "rb") as file:
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        for path in self.cluster["n1"].data.glob("run.rows.*"):
+            with open(path, "rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         self.cluster.start()
         wait_until(lambda: self.get_strong(0), START_SECONDS, "a leader")
         wait_until(self.is_cached, START_SECONDS, "the tables are in the page cache")
