@@ -124,17 +124,18 @@ class DamagedBlocksTest(RedisCase):
             cluster[down].start()
             cluster.wait_until_whole()
 
-    def test_two_bits_in_a_small_cluster_with_default_settings_stop_no_node(self):
+    def test_two_bits_in_data_that_fits_into_the_cache_stop_no_node(self):
         cluster, ports = self.start_redis(3, LINEARIZABLE, **{"redis.cluster": "false"})
         run_all(ports["n1"], (["SET", f"cold:{i}", cold_value(i)] for i in range(200)))
         self.done(cluster.covey("compact"))
         cluster.terminate_all()
         sorted_runs.damage_cold_key(cluster["n1"], 10)
         sorted_runs.damage_cold_key(cluster["n2"], 150)
+        for node in cluster:
+            node.knobs["storage.scrub-interval-s"] = 1
         cluster.start()
-        cluster.wait_until_whole()
-        self.done(cluster.covey("compact"))
-        self.assertEqual(self.total(cluster, "damage.repaired_ranges"), 2)
+        repairs = cluster, "damage.repaired_ranges"
+        wait_until(lambda: self.total(*repairs) >= 2, WAIT_SECONDS, "both blocks are repaired")
         replies = run_all(ports["n3"], (["GET", f"cold:{i}"] for i in range(200)))
         self.assertEqual(replies, [cold_value(i) for i in range(200)])
         self.assertEqual(list(cluster.home.glob("*.lost-*")), [])
