@@ -120,6 +120,7 @@ void client::scan(const scan_cursor& from, const scan_options& options,
   request.set_element_cursor(from.element_cursor);
   for (const auto& key : options.only_keys)
     request.add_only_keys(key);
+  request.set_element_spans(options.element_spans);
   impl_->submit(std::move(request), options.request,
                 [from, options, done = std::move(done)](outcome& o) {
                   done(to_page(o, from, options));

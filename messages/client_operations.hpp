@@ -10,6 +10,7 @@
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 #include "covey/core/linearizable/feed/feed_record.hpp"
+#include "covey/core/linearizable/mark_request.hpp"
 #include "covey/core/linearizable/transaction.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/operation_body.hpp"
@@ -65,6 +66,7 @@ struct client_scan : page_read {
   /// Set: reads keys in their order, as in wire::KeyRange.
   std::shared_ptr<const scan_range> range{};
   std::shared_ptr<const std::vector<std::string>> only_keys{};
+  core::shared_bytes element_spans{};
 };
 
 /// Reads the change feed, and only that of the operation's key if it has one.
@@ -79,6 +81,12 @@ struct client_feed_read : page_read {
 struct client_pin : page_read {
   /// A core::snapshot_action, if it is valid.
   uint32_t snapshot_action = 0;
+};
+
+/// Reads or replaces the mark of a standby's partition. The page is in
+/// client_answer::reply.
+struct client_mark : page_read {
+  std::shared_ptr<const core::mark_request> request;
 };
 
 /// How a write is delivered and retried. Times are on this node's clock.
@@ -169,8 +177,8 @@ struct client_execute : client_write, partition_operation {};
 /// One request of a client, validated by the gateway.
 struct client_op
   : operation_body<client_get, client_scan, client_feed_read, client_pin,
-                   client_put, client_mutate, client_restore, client_transact,
-                   client_query, client_execute> {
+                   client_mark, client_put, client_mutate, client_restore,
+                   client_transact, client_query, client_execute> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   uint32_t keyspace = 0;

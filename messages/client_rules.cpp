@@ -47,6 +47,12 @@ std::string refusal(const caller& by, cluster_role needed) {
 std::string refusal(const caller& by, const wire::StatusRequest& in) {
   if (in.compact())
     return refusal(by, cluster_role::admin);
+  for (const auto& mark : in.completed_backup().standby_marks())
+    if (auto text = refusal(by, keyspace_right::write, mark.first);
+        !text.empty())
+      return text;
+  if (!in.completed_backup().standby_marks().empty())
+    return {};
   // The record silences an alert, so only a user who could have made the
   // backup may send it.
   if (in.has_completed_backup() && in.completed_backup().cluster_id() == 0)

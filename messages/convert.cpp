@@ -116,6 +116,8 @@ void feed_record_to_wire(const core::feed_position& at,
     out.set_old_value(core::pack_string(std::string{*x.old_value}));
   out.set_omits_values(x.omits_values);
   out.set_command(std::string{x.command});
+  if (x.elements)
+    out.set_elements(std::string{*x.elements});
 }
 
 bool feed_page_to_wire(std::string_view encoded, wire::FeedPage& out) {
@@ -138,6 +140,10 @@ bool feed_page_to_wire(std::string_view encoded, wire::FeedPage& out) {
   out.set_start_key(page->first_key);
   out.set_end_key(page->end_key);
   out.set_awaits_merge(page->awaits_merge);
+  if (const auto& figures = page->figures) {
+    out.set_keys(figures->keys);
+    out.set_mark(figures->mark);
+  }
   return page->for_each([&out](const auto& at, const auto& record) {
     feed_record_to_wire(at, record, *out.add_records());
   });

@@ -225,8 +225,9 @@ admin_state::record_backup(const wire::StatusRequest& in) {
     return to;
   }
   // An archiver reports every few seconds.
-  if (const auto& x = in.completed_backup();
-      x.points().deadline_ms() == 0 && x.cluster_id() == 0)
+  if (const auto& x = in.completed_backup(); x.points().deadline_ms() == 0
+                                             && x.cluster_id() == 0
+                                             && x.standby_marks().empty())
     audit(*node_, *sender_,
           fmt::format("{} by {}",
                       x.has_points() ? "continuous backup ended"

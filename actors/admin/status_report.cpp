@@ -3,6 +3,7 @@
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/actors/admin/upgrade_changes.hpp"
+#include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/keyspace_fields.hpp"
@@ -257,6 +258,19 @@ void report_scaling(const scaling_report& report, wire::StatusReply& out) {
   }
 }
 
+void report_backups(const node_context& node, wire::StatusReply& out) {
+  auto has_checked_points = all_support(core::feature::checked_points, node);
+  auto record = node.cluster.backup.lock();
+  out.set_cluster_id(record->cluster_id());
+  if (!has_checked_points)
+    return;
+  *out.mutable_backup()->mutable_standby_marks() = record->standby_marks();
+  auto& points = *out.mutable_backup()->mutable_points();
+  points.set_deadline_ms(record->points().deadline_ms());
+  points.set_location(record->points().location());
+  points.set_stopped(record->points().stopped());
+}
+
 } // namespace
 
 wire::StatusReply status_report(const cluster_snapshot& cluster,
@@ -272,7 +286,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   out.set_epoch_number(epoch.id.number);
   out.set_run(node.run);
   out.set_clock_us(node.date_us());
-  out.set_cluster_id(node.worker.peak(&node_counters::cluster_id));
+  report_backups(node, out);
   report_members(cluster, out);
   report_keyspaces(epoch, cluster.node.cluster.meters, out);
   report_partitions(cluster, out);

@@ -96,6 +96,25 @@ std::string feed_refusal(core::feed_request::kind what,
               : "use a keyspace with the policy linearizable");
 }
 
+std::string mark_refusal(const core::mark_request& x,
+                         const core::keyspace& ks) {
+  constexpr size_t max_mark_bytes = 256;
+  if (!ks.is_linearizable())
+    return "only the partitions of a linearizable keyspace have marks";
+  auto bytes = std::max(x.expected.size(), x.next.size());
+  return bytes > max_mark_bytes
+           ? "the mark has " + size_and_limit(bytes, max_mark_bytes)
+           : "";
+}
+
+/// The keyspace must have this as its option `standby`.
+uint32_t standby_token_of(const client_op& op, const core::keyspace& ks) {
+  if (const auto* mark = op.find<client_mark>())
+    return mark->request->writes ? mark->request->token : ks.standby;
+  const auto* restore = op.find<client_restore>();
+  return restore != nullptr ? restore->standby : 0;
+}
+
 /// Whether a request to a leaderless keyspace may add data.
 bool adds_data(const client_op& op, const core::procedure_table& procedures) {
   const auto* mutation = op.find<client_mutate>();
@@ -118,7 +137,8 @@ bool adds_data(const client_op& op, const core::procedure_table& procedures) {
 bool is_exempt_from_rate(const client_op& op) {
   const auto* page = op.find<page_read>();
   return page != nullptr
-         && (page->records || page->snapshot != 0 || op.is<client_feed_read>());
+         && (page->records || page->snapshot != 0 || op.is<client_feed_read>()
+             || op.is<client_mark>());
 }
 
 } // namespace
@@ -158,6 +178,13 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     text = "the scan prefix has " + size_and_limit(payload_bytes, key_bytes);
     return errc::key_too_large;
   }
+  constexpr size_t max_span_bytes = 256 << 10;
+  if (const auto* scan = op.find<client_scan>();
+      scan != nullptr && scan->element_spans.size() > max_span_bytes) {
+    text = "the spans of elements have "
+           + size_and_limit(scan->element_spans.size(), max_span_bytes);
+    return errc::value_too_large;
+  }
   // A restored record includes siblings, and a command may carry two values.
   auto limit = config_.max_value_bytes;
   // A mergeable set or hash may be as large as a record; the shard checks it.
@@ -189,8 +216,11 @@ errc admission::authorize(const client_op& op, const std::string& keyspace,
   if (!callers.restricts())
     return errc::none;
   const auto* transact = op.find<client_transact>();
-  auto writes
-    = op.is<client_write>() && (transact == nullptr || transact->body.writes());
+  const auto* mark = op.find<client_mark>();
+  auto writes = mark != nullptr
+                  ? mark->request->writes
+                  : op.is<client_write>()
+                      && (transact == nullptr || transact->body.writes());
   auto by = callers.find(sender);
   text = refusal(
     *by, writes ? core::keyspace_right::write : core::keyspace_right::read,
@@ -207,14 +237,15 @@ errc admission::validate(client_op& op, const core::placed_keyspace& ks,
   op.keyspace = ks.id;
   if (auto code = check_sizes(op, ks, text); code != errc::none)
     return code;
-  const auto* restore = op.find<client_restore>();
-  if (auto token = restore != nullptr ? restore->standby : 0;
-      token != ks.standby) {
+  if (auto token = standby_token_of(op, ks); token != ks.standby) {
     text = core::standby_refusal(ks, token);
     return token == 0 ? errc::unavailable : errc::read_only;
   }
   if (const auto* feed = op.find<client_feed_read>())
     if (text = feed_refusal(feed->what, ks); !text.empty())
+      return errc::bad_message;
+  if (const auto* mark = op.find<client_mark>())
+    if (text = mark_refusal(*mark->request, ks); !text.empty())
       return errc::bad_message;
   // Other keyspaces ignore the snapshot fields of a scan.
   if (op.is<client_pin>() && !ks.is_linearizable())

@@ -85,6 +85,11 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
       std::min(static_cast<uint32_t>(feed.kind()), 0xffU));
     out.body = client_feed_read{
       std::move(page), what, {feed.after().era(), feed.after().counter()}};
+  } else if (const auto& mark = in.mark(); in.has_mark()) {
+    out.body = client_mark{
+      std::move(page),
+      std::make_shared<const core::mark_request>(core::mark_request{
+        mark.writes(), mark.standby(), mark.expected(), mark.next()})};
   } else if (in.snapshot_action() != 0) {
     out.body = client_pin{std::move(page), in.snapshot_action()};
   } else {
@@ -104,6 +109,7 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
         && in.ByteSizeLong() <= max_page_bytes && !in.range().reverse())
       scan.only_keys = std::make_shared<const std::vector<std::string>>(
         keys.begin(), keys.end());
+    scan.element_spans = std::move(*in.mutable_element_spans());
     out.body = std::move(scan);
   }
   decode_read(in, out);

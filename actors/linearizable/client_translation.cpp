@@ -41,9 +41,12 @@ restore_operation(const client_op& op, uint64_t date_ms) {
                                 false,
                                 *merged.value});
   }
+  auto standby = op.as<client_restore>().standby;
   std::optional<core::restore_request> result;
   for (const auto& x : record->siblings) {
-    if (x.tombstone || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms))
+    // A standby has the expired keys of its point too.
+    if (x.tombstone
+        || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms && standby == 0))
       continue;
     if (result)
       return error_response(errc::too_many_siblings,
@@ -54,7 +57,6 @@ restore_operation(const client_op& op, uint64_t date_ms) {
               core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
                                       x.id.counter)};
   }
-  auto standby = op.as<client_restore>().standby;
   // Without a live value, the restore succeeds and has nothing to do.
   if (!result && standby == 0)
     return client_answer{};
@@ -85,6 +87,10 @@ page_operation(const client_op& op, const core::keyspace& ks) {
     scan.snapshot,     scan.in_parts,  scan.element_cursor};
   if (scan.only_keys)
     page.only_keys = *scan.only_keys;
+  if (!scan.element_spans.empty() && scan.element_cursor != 0) {
+    page.only_keys.emplace();
+    page.element_spans = scan.element_spans.str();
+  }
   if (!scan.range && !ks.layout.is_ordered)
     return page;
   if (!scan.range && scan.slot != 0) {
@@ -157,6 +163,10 @@ operation_of(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   if (const auto* pin = op.find<client_pin>()) {
     form = result_form::page;
     return pin_operation(*pin, ks);
+  }
+  if (const auto* mark = op.find<client_mark>()) {
+    form = result_form::encoded;
+    return *mark->request;
   }
   if (op.is<client_restore>())
     return restore_operation(op, date_ms);
@@ -370,6 +380,8 @@ std::optional<client_answer> translate_native(client_op& op,
     // A late copy must not pin a later instant under the same number.
     result.request.item.request = {pin->snapshot, pin->snapshot_action};
   }
+  if (const auto* mark = op.find<client_mark>())
+    result.request.writes = mark->request->writes;
   result.request.item.operation
     = core::encode_operation(std::get<core::operation>(operation));
   if (auto* x

@@ -72,6 +72,8 @@ void apply_settings(const core::partition_settings& settings,
                     core::execution_context& context) {
   context.read_only = settings.is_read_only;
   context.standby = settings.standby;
+  // A standby equals a point, and later points delete the expired keys.
+  context.may_expire = context.may_expire && settings.standby == 0;
   context.default_ttl_ms = settings.default_ttl_s * 1000;
   context.feed = settings.feed;
   context.eviction = settings.eviction;
@@ -164,8 +166,9 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
   if (host_.damaged_spaces.count(space_) != 0)
     return executor != nullptr && executor->has_abandoned_work();
   return executor == nullptr || has_session_chores()
-         || executor->has_chores(date_ms, may_expire, settings_.feed,
-                                 settings_.split, settings_.eviction);
+         || executor->has_chores(date_ms, may_expire && settings_.standby == 0,
+                                 settings_.feed, settings_.split,
+                                 settings_.eviction);
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {

@@ -186,6 +186,8 @@ struct cluster_signals {
   partition_signals partition_hosts;
   keyspace_meters meters;
   version_signals version;
+  /// Written by: the surveyor.
+  guarded<wire::BackupRecord> backup;
   event_log events;
   /// Warnings and errors of the log. Separate, so that they displace no event.
   event_log warnings;

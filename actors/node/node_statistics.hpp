@@ -28,8 +28,6 @@ struct node_counters {
   /// Replica operations on behalf of clients. Not reported; background work
   /// uses it to detect load.
   std::atomic<uint64_t> replica_operations{0};
-  /// As in wire::BackupRecord.
-  std::atomic<uint64_t> cluster_id{0};
   /// The size of the client requests in flight. Not reported.
   std::atomic<uint64_t> inflight_bytes{0};
 };

@@ -1,9 +1,11 @@
 #include "covey/actors/survey/backup_register.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <random>
 #include <utility>
 
 namespace covey {
@@ -15,6 +17,21 @@ constexpr auto backup_row_timeout = std::chrono::seconds{3};
 constexpr uint64_t backup_row_retry_ms = 10'000;
 constexpr size_t max_backup_id_bytes = 64;
 constexpr size_t max_backup_problem_bytes = 1000;
+constexpr size_t max_standby_mark_bytes = 256;
+constexpr int max_reported_gaps = 100;
+
+void limit_points(const core::epoch& now, wire::BackupRecord::Points& x) {
+  x.set_problem(x.problem().substr(0, max_backup_problem_bytes));
+  auto given = std::move(*x.mutable_keyspaces());
+  x.clear_keyspaces();
+  for (auto& ks : given)
+    if (now.find_keyspace(ks.name()) != nullptr
+        && static_cast<size_t>(x.keyspaces_size()) < now.keyspaces.size()) {
+      while (ks.gaps_size() > max_reported_gaps)
+        ks.mutable_gaps()->RemoveLast();
+      *x.add_keyspaces() = std::move(ks);
+    }
+}
 
 } // namespace
 
@@ -22,26 +39,56 @@ backup_register::backup_register(const peer_surveyors& peers,
                                  node_context_ptr node, row_keeper_actor rows)
   : peers_(peers), node_(std::move(node)), rows_(std::move(rows)) {}
 
+void backup_register::choose_cluster_id() {
+  // The time comes first, so that the ID of an established cluster prevails.
+  constexpr unsigned random_bits = 20;
+  auto next = last_;
+  next.set_cluster_id(node_->date_us() / 1000 << random_bits
+                      | std::random_device{}() % (1U << random_bits));
+  adopt(next);
+}
+
+bool backup_register::owes_cluster_id() const {
+  if (!is_loaded_ || last_.cluster_id() != 0)
+    return false;
+  auto view = node_->newest_view();
+  const auto& members = view->epoch().members;
+  auto first = std::find_if(members.begin(), members.end(), core::votes);
+  return first - members.begin() == node_->self
+         && all_support(core::feature::checked_points, *node_);
+}
+
+wire::BackupRecord backup_register::changed_by(wire::BackupRecord x) const {
+  x.DiscardUnknownFields();
+  auto view = node_->newest_view();
+  auto result = last_;
+  if (!x.standby_marks().empty()) {
+    auto& marks = *result.mutable_standby_marks();
+    for (const auto& mark : x.standby_marks())
+      if (mark.second.empty()
+          || view->epoch().find_keyspace(mark.first) == nullptr)
+        marks.erase(mark.first);
+      else
+        marks[mark.first] = mark.second.substr(0, max_standby_mark_bytes);
+  } else if (x.has_points()) {
+    limit_points(view->epoch(), *result.mutable_points() = x.points());
+  } else {
+    result.set_id(x.id().substr(0, max_backup_id_bytes));
+    result.set_keys(x.keys());
+    result.set_bytes(x.bytes());
+    result.set_incremental(x.incremental());
+    result.set_completed_us(node_->date_us());
+  }
+  result.set_version(std::max(node_->date_us(), last_.version() + 1));
+  return result;
+}
+
 void backup_register::record(wire::BackupRecord x,
                              const std::function<void(bool)>& done) {
-  if (x.cluster_id() != 0) {
-    x = last_;
-    if (x.cluster_id() == 0)
-      x.set_cluster_id(node_->date_us());
-    adopt(x);
-    return save(done);
-  }
-  x.DiscardUnknownFields();
-  x.set_cluster_id(last_.cluster_id());
-  x.set_id(x.id().substr(0, max_backup_id_bytes));
-  x.set_completed_us(node_->date_us());
-  auto points = x.has_points() ? x.points() : last_.points();
-  points.set_problem(points.problem().substr(0, max_backup_problem_bytes));
-  if (x.has_points())
-    x = last_;
-  *x.mutable_points() = points;
-  x.set_version(std::max(node_->date_us(), last_.version() + 1));
-  adopt(x);
+  if (x.cluster_id() == 0)
+    adopt(changed_by(std::move(x)));
+  else if (last_.cluster_id() == 0)
+    choose_cluster_id();
   save(done);
 }
 
@@ -63,6 +110,10 @@ void backup_register::send_to(core::member_index peer) const {
 }
 
 void backup_register::tick(uint64_t now_ms) {
+  if (owes_cluster_id()) {
+    choose_cluster_id();
+    save([](bool) {});
+  }
   if ((is_loaded_ && is_saved_) || now_ms < next_attempt_ms_)
     return;
   next_attempt_ms_ = now_ms + backup_row_retry_ms;
@@ -74,11 +125,11 @@ void backup_register::tick(uint64_t now_ms) {
 
 void backup_register::adopt(const wire::BackupRecord& x) {
   last_ = x;
+  *node_->cluster.backup.lock() = x;
   auto& out = node_->worker.counters;
   const auto& points = x.points();
   out.last_backup_s
     = std::max(x.completed_us() / 1'000'000, points.newest_ms() / 1000);
-  out.cluster_id = x.cluster_id();
   out.archiver_failing = points.problem().empty() ? 0 : 1;
   out.oldest_point_s = (points.oldest_ms() + 999) / 1000;
   out.newest_point_s = points.newest_ms() / 1000;

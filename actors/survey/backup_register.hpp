@@ -25,10 +25,16 @@ public:
   /// Adopts a peer's record if it is newer.
   void merge(const wire::BackupRecord& x);
   void send_to(core::member_index peer) const;
-  /// Reads the stored record, and repeats a read or a write that has failed.
+  /// Reads the stored record, repeats a read or a write that has failed, and
+  /// gives a new or upgraded cluster its ID.
   void tick(uint64_t now_ms);
 
 private:
+  void choose_cluster_id();
+  /// Whether this node should choose the ID without being asked.
+  bool owes_cluster_id() const;
+  /// `last_` with the changes of the request.
+  wire::BackupRecord changed_by(wire::BackupRecord x) const;
   void adopt(const wire::BackupRecord& x);
   void load();
   void save(const std::function<void(bool)>& done);

@@ -203,6 +203,8 @@ struct scan_options {
   /// the order of the scan. The page may leave out all other keys, and then
   /// ends at the last of these at the latest.
   std::vector<std::string> only_keys{};
+  /// For the archiver; as in wire::ScanRequest.
+  std::string element_spans{};
 };
 
 struct scan_entry {

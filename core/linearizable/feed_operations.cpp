@@ -39,6 +39,9 @@ feed_page run_feed_request(database& db, leader_rows& rows,
     page.position = x.snapshot != 0
                       ? position_of_pin(db, rows.pins(), x.snapshot, now_ms)
                       : state.last;
+    if (auto totals = rows.pins().use(x.snapshot, now_ms);
+        totals && context.has_checked_points)
+      page.figures = {totals->keys, {}};
     page.is_at_end = page.position == state.last;
     page.first_key = context.split.keys.first;
     page.end_key = context.split.keys.end;

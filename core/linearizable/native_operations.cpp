@@ -2,6 +2,7 @@
 
 #include "covey/core/base/text.hpp"
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/patch_rows.hpp"
 
 #include <algorithm>
 
@@ -110,6 +111,18 @@ void restore_part(database& db, const restore_request& x,
   db.store(x.key, std::move(head), old);
 }
 
+void restore_patch(database& db, const restore_request& x,
+                   const collection_patch& patch,
+                   const std::optional<key_head>& old) {
+  if (!old || old->kind != patch.kind || !db.context().has_checked_points)
+    return db.fail(operation_status::invalid,
+                   "the key is not the collection that the patch changes");
+  auto head = *old;
+  apply_patch(db, head, patch);
+  head.expires_at_ms = x.expires_at_ms;
+  db.store(x.key, std::move(head), old);
+}
+
 } // namespace
 
 transaction_result run_transaction(database& db, transaction x) {
@@ -141,7 +154,10 @@ void restore_key(database& db, restore_request x) {
       db.remove(x.key, *old);
     return;
   }
-  if (x.is_part)
+  if (auto patch
+      = x.is_part && x.standby ? decode_patch(x.value) : std::nullopt)
+    restore_patch(db, x, *patch, old);
+  else if (x.is_part)
     restore_part(db, x, old);
   else if (!old || x.standby)
     store_packed(db, x.key, std::move(x.value), x.expires_at_ms);

@@ -56,6 +56,10 @@ void with_operation_fields(T& x, F f) {
     f(x.token, x.deletes);
   else if constexpr (std::is_same_v<type, pin_request>)
     f(x.snapshot, x.action);
+  else if constexpr (std::is_same_v<type, mark_request>)
+    f(x.writes, x.token, x.expected, x.next);
+  else if constexpr (std::is_same_v<type, partition_figures>)
+    f(x.keys, x.mark);
   else if constexpr (std::is_same_v<type, feed_request>)
     f(x.what, x.after, x.snapshot, x.key, x.prefix, x.max_bytes);
   else if constexpr (std::is_same_v<type, feed_page>)
@@ -87,19 +91,23 @@ void with_operation_fields(T& x, F f) {
     f(x.first, x.second);
 }
 
-/// Calls `f` with the optional field that may follow all others of an
-/// operation.
+/// Calls `f` with the optional fields that may follow all others. Each can be
+/// set only if those before it are.
 template <class T, class F>
 void with_last_field(T& x, [[maybe_unused]] F f) {
   using type = std::remove_const_t<T>;
-  if constexpr (std::is_same_v<type, page_request>)
+  if constexpr (std::is_same_v<type, page_request>) {
     f(x.only_keys);
-  else if constexpr (std::is_same_v<type, range_request>)
-    f(x.page.only_keys);
-  else if constexpr (std::is_same_v<type, restore_request>)
+    f(x.element_spans);
+  } else if constexpr (std::is_same_v<type, range_request>) {
+    with_last_field(x.page, f);
+  } else if constexpr (std::is_same_v<type, restore_request>) {
     f(x.standby);
-  else if constexpr (std::is_same_v<type, transaction_step>)
+  } else if constexpr (std::is_same_v<type, transaction_step>) {
     f(x.max_wait_ms);
+  } else if constexpr (std::is_same_v<type, feed_page>) {
+    f(x.figures);
+  }
 }
 
 template <class T>
@@ -429,6 +437,8 @@ std::optional<operation> decode_operation(std::string_view bytes) {
       return decode_fields<range_request>(body);
     case 9:
       return decode_fields<transaction_step>(body);
+    case 10:
+      return decode_fields<mark_request>(body);
     default:
       return std::nullopt;
   }
@@ -455,7 +465,8 @@ std::optional<page_result> decode_page_result(std::string_view bytes) {
 }
 
 std::string encode(const feed_page& x) {
-  return encode_fields(x);
+  return x.figures ? encode_fields(x) + encode_fields(*x.figures)
+                   : encode_fields(x);
 }
 
 std::optional<feed_page> decode_feed_page(std::string_view bytes) {

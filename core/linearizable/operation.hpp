@@ -5,6 +5,7 @@
 
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/linearizable/feed/feed_record.hpp"
+#include "covey/core/linearizable/mark_request.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/linearizable/splits/split_requests.hpp"
 #include "covey/core/linearizable/transaction.hpp"
@@ -106,6 +107,10 @@ struct page_request {
   uint64_t element_cursor = 0;
   /// As in wire::ScanRequest. Since release 0.5.
   std::optional<std::vector<std::string>> only_keys{};
+  /// Encoded `element_changes`: the page is the next piece of a patch of
+  /// `after_key`. It needs `feature::checked_points`, and `only_keys` to be
+  /// set.
+  std::optional<std::string> element_spans{};
 };
 
 /// Reads a page of the keys of one slot in their order. The result is a
@@ -142,7 +147,8 @@ struct restore_request {
   /// 0: never, whatever the keyspace's default.
   uint64_t expires_at_ms = 0;
   /// `value` has some of the elements of a collection. Further parts are added
-  /// to it until one has no elements.
+  /// to it until one has no elements. In a standby it may also be a piece of a
+  /// patch.
   bool is_part = false;
   /// The same for all parts of one value.
   std::string origin;
@@ -174,7 +180,7 @@ struct pin_request {
 using operation
   = std::variant<command_list, transaction, page_request, restore_request,
                  pin_request, feed_request, export_request, import_request,
-                 range_request, transaction_step>;
+                 range_request, transaction_step, mark_request>;
 
 std::string encode_operation(const operation& x);
 void append_operation(const operation& x, std::string& out);

@@ -2,6 +2,7 @@
 
 #include "covey/core/linearizable/failed_calls.hpp"
 #include "covey/core/linearizable/feed_operations.hpp"
+#include "covey/core/linearizable/mark_operations.hpp"
 #include "covey/core/linearizable/native_operations.hpp"
 #include "covey/core/linearizable/page_reader.hpp"
 #include "covey/core/linearizable/pin_operations.hpp"
@@ -424,6 +425,8 @@ operation_result operation_runner::run_operation(operation x,
   return run_atomically(own, [&](database& db) {
     if (const auto* pin = std::get_if<pin_request>(&x))
       return run_pin_request(db, rows_, *pin, now_ms());
+    if (const auto* mark = std::get_if<mark_request>(&x))
+      return encode(run_mark_request(db, rows_, *mark));
     restore_key(db, std::get<restore_request>(std::move(x)));
     return std::string{};
   });

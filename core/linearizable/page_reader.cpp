@@ -3,6 +3,7 @@
 #include "covey/core/linearizable/place_spans.hpp"
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/head_scan.hpp"
+#include "covey/core/linearizable/rows/patch_rows.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 
 #include <algorithm>
@@ -11,10 +12,6 @@ namespace covey::core {
 
 namespace {
 
-/// Parts do not depend on the page size, so that an incremental backup finds
-/// those of an unchanged collection unchanged.
-constexpr size_t max_part_rows = 4096;
-constexpr size_t max_part_bytes = 512 << 10;
 /// Of a collection that a page returns as one value.
 constexpr size_t max_whole_rows = 100'000;
 constexpr size_t max_whole_collection_bytes = 16 << 20;
@@ -113,10 +110,12 @@ private:
 void add_collection(database& db, const page_request& x, const std::string& key,
                     const key_head& head, page_result& page) {
   const auto& limits = db.context().limits;
-  auto max_rows = x.in_parts ? max_part_rows
+  // Parts do not depend on the page size, so that an incremental backup finds
+  // those of an unchanged collection unchanged.
+  auto max_rows = x.in_parts ? max_piece_items
                              : std::min(limits.rows_written, max_whole_rows)
                                  - rows_besides_elements;
-  auto max_bytes = x.in_parts ? max_part_bytes
+  auto max_bytes = x.in_parts ? max_piece_bytes
                               : std::min(limits.bytes_written / 2,
                                          max_whole_collection_bytes);
   collection_part part{max_rows, max_bytes};
@@ -132,10 +131,26 @@ void add_collection(database& db, const page_request& x, const std::string& key,
                            head.version, head.expires_at_ms}});
 }
 
+void add_patch(database& db, const page_request& x, std::string_view spans,
+               const key_head& head, page_result& page) {
+  auto wanted = decode_element_changes(spans);
+  if (!wanted)
+    return db.fail(operation_status::invalid,
+                   "the spans of elements are malformed");
+  page.next_element_cursor = x.element_cursor;
+  auto patch = read_patch(db, head, wanted->spans, page.next_element_cursor);
+  page.entries.push_back(
+    {x.after_key, {encode(patch), head.version, head.expires_at_ms}});
+}
+
 page_result read_next_part(database& db, const page_request& x) {
   page_result result{{}, x.slot, x.after_key};
-  if (auto head = db.find(x.after_key);
-      head && head->kind != value_kind::string)
+  auto head = db.find(x.after_key);
+  if (!head || head->kind == value_kind::string)
+    return result;
+  if (x.element_spans)
+    add_patch(db, x, *x.element_spans, *head, result);
+  else
     add_collection(db, x, x.after_key, *head, result);
   return result;
 }
@@ -144,7 +159,7 @@ page_result read_next_part(database& db, const page_request& x) {
 void add_values(database& db, const page_request& x, page_builder& page,
                 page_result& result) {
   auto max_bytes_read
-    = db.reads().bytes + std::max<size_t>(x.max_bytes, max_part_bytes);
+    = db.reads().bytes + std::max<size_t>(x.max_bytes, max_piece_bytes);
   for (auto& [key, head] : page.heads) {
     if (head.has_pieces() && !x.types_only)
       head.value = string_pieces{db, head}.read(0, head.size);

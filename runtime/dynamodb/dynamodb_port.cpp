@@ -12,6 +12,26 @@ namespace covey::runtime {
 
 namespace {
 
+/// `x` has the times of one keyspace, or of all. Some SDKs send whole seconds.
+template <class Times>
+core::dynamodb::archive_state in_whole_seconds(const Times& x) {
+  return {(x.oldest_ms() + 999) / 1000 * 1000, x.newest_ms() / 1000 * 1000,
+          x.deadline_ms()};
+}
+
+core::dynamodb::archive_state
+archive_state_of(const wire::BackupRecord::Points& points,
+                 const std::string& keyspace) {
+  for (const auto& x : points.keyspaces())
+    if (x.name() == keyspace) {
+      auto result = in_whole_seconds(x);
+      for (const auto& gap : x.gaps())
+        result.gaps.emplace_back(gap.from_ms(), gap.to_ms());
+      return result;
+    }
+  return in_whole_seconds(points);
+}
+
 /// The service of one worker.
 class dynamodb_worker {
 public:
@@ -27,11 +47,8 @@ public:
                                            dynamodb::http_writer{host.random()},
                                            {}} {
     store_.set_encrypted_disks(settings.encrypted_disks);
-    store_.set_archive([&worker = node.worker] {
-      return core::dynamodb::archive_state{
-        1000 * worker.peak(&node_counters::oldest_point_s),
-        1000 * worker.peak(&node_counters::newest_point_s),
-        1000 * worker.peak(&node_counters::point_deadline_s)};
+    store_.set_archive([&node, name = settings.keyspace] {
+      return archive_state_of(node.cluster.backup.lock()->points(), name);
     });
     context_.allowed_origins = settings.allowed_origins;
     context_.count_operation

@@ -88,6 +88,30 @@ void delete_with_system_backup(api_exchange& x, const std::string& name,
     });
 }
 
+/// Reads the table records in `keys`.
+void require_no_restore_of(api_exchange& x, const backup_record& backup,
+                           key_span keys, const std::function<void()>& done) {
+  auto call = begin_call(call_kind::list_backups, std::move(keys.first));
+  arguments_of(call).bytes(keys.end);
+  send_call(
+    x, std::move(call), false,
+    [&x, backup, end = keys.end, done](byte_reader reply) {
+      std::string next{reply.bytes()};
+      while (reply.remaining() > 0) {
+        byte_reader stored{reply.bytes()};
+        stored.u64();
+        auto table = decode_table_record(stored.raw(stored.remaining()));
+        if (table.restored.is_in_progress && !table.schema.is_deleted
+            && table.restored.backup == backup.id)
+          throw api_error{"BackupInUseException",
+                          "Backup is being restored to table " + table.name};
+      }
+      if (next.empty())
+        return done();
+      require_no_restore_of(x, backup, {next, end}, done);
+    });
+}
+
 } // namespace
 
 void await_new_point(api_exchange& x, const std::function<void(bool)>& done) {
@@ -183,9 +207,12 @@ void delete_backup(api_exchange& x, const backup_record& old,
                    const backup_handler& done) {
   if (old.state == backup_state::system)
     refuse("A system backup cannot be deleted; it expires by itself");
-  auto next = old;
-  next.state = backup_state::deleted;
-  store_backup(x, encode(old), next, done);
+  require_no_restore_of(x, old, {record_key(0), record_key(UINT32_MAX) + '\0'},
+                        [&x, old, done] {
+                          auto next = old;
+                          next.state = backup_state::deleted;
+                          store_backup(x, encode(old), next, done);
+                        });
 }
 
 void delete_table(api_exchange& x, const std::string& name,

@@ -29,12 +29,15 @@ struct store_call {
 /// The reply of each call, or why none has a known effect.
 using store_result = std::variant<std::vector<std::string>, request_failure>;
 
-/// What the archiver has last reported, in milliseconds since 1970.
+/// What the archiver has last reported about the keyspace, in milliseconds
+/// since 1970.
 struct archive_state {
   uint64_t oldest_ms = 0;
   uint64_t newest_ms = 0;
   /// It counts as stopped from this time on. 0: the cluster has no archiver.
   uint64_t deadline_ms = 0;
+  /// The times between the two of a pair cannot be restored.
+  std::vector<std::pair<uint64_t, uint64_t>> gaps{};
 };
 
 /// An ordered, linearizable keyspace, and time. One thread uses it. Each

@@ -38,8 +38,19 @@ feed_log::feed_log(row_reader& rows, row_writer put)
   }
 }
 
+void feed_log::choose_term_gap(const execution_context& context) {
+  constexpr unsigned gap_bits = 36;
+  term_gap_ = hash64({}, context.random) >> (64 - gap_bits);
+}
+
+void feed_log::advance_position(uint64_t era) {
+  state_.last = {era, state_.last.counter + 1 + term_gap_.value_or(0)};
+  term_gap_ = 0;
+}
+
 void feed_log::toggle(const execution_context& context) {
   flush();
+  term_gap_ = 0;
   is_changed_ = true;
   is_trimming_ = false;
   state_.is_open = !state_.is_open;
@@ -118,7 +129,9 @@ void feed_log::store_mark(const execution_context& context,
                           const feed_chunk& mark) {
   if (!flush().is_open)
     return;
-  state_.last = {context.era, state_.last.counter + 1};
+  if (!term_gap_)
+    choose_term_gap(context);
+  advance_position(context.era);
   state_.newest_ms = std::max(state_.newest_ms, context.latest_ms());
   chunk_ = mark;
   chunk_.count = 1;
@@ -133,7 +146,7 @@ void feed_log::append(const feed_record& x) {
     store_chunk(true);
   byte_writer out{records_};
   write_feed_record(out, x);
-  state_.last = {x.version.era, state_.last.counter + 1};
+  advance_position(x.version.era);
   ++chunk_.count;
   chunk_.newest_ms = std::max(chunk_.newest_ms, x.time_ms);
   state_.newest_ms = std::max(state_.newest_ms, x.time_ms);

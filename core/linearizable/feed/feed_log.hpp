@@ -26,6 +26,8 @@ public:
   /// whether it is open. It must be called before any change is kept, so that
   /// no cursor survives a change without a record.
   bool follow_settings(const execution_context& context) {
+    if (!term_gap_)
+      choose_term_gap(context);
     if (state_.is_open != context.feed.is_on())
       toggle(context);
     return state_.is_open;
@@ -73,6 +75,8 @@ public:
   size_t trim(const execution_context& context, size_t budget);
 
 private:
+  void choose_term_gap(const execution_context& context);
+  void advance_position(uint64_t era);
   void toggle(const execution_context& context);
   void store_chunk(bool is_partial);
   void store_mark(const execution_context& context, const feed_chunk& mark);
@@ -83,6 +87,10 @@ private:
   row_reader& rows_;
   row_writer put_;
   feed_state state_;
+  /// The first position of a term skips this many. A cluster that returns to a
+  /// copy of its disks therefore does not repeat the positions that it has
+  /// undone, and their readers get `cursor_lost`.
+  std::optional<uint64_t> term_gap_;
   bool is_changed_ = false;
   bool is_damaged_ = false;
   /// A trim has run out of its budget.

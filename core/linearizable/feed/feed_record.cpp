@@ -10,15 +10,16 @@ constexpr unsigned feed_flag_new = 8;
 constexpr unsigned feed_flag_omits = 16;
 constexpr unsigned feed_flag_old_value = 32;
 constexpr unsigned feed_flag_value = 64;
+constexpr unsigned feed_flag_elements = 128;
 
 } // namespace
 
 void write_feed_record(byte_writer& out, const feed_record& x) {
-  out.u8(static_cast<uint8_t>(static_cast<unsigned>(x.what)
-                              | (x.is_new ? feed_flag_new : 0)
-                              | (x.omits_values ? feed_flag_omits : 0)
-                              | (x.old_value ? feed_flag_old_value : 0)
-                              | (x.value ? feed_flag_value : 0)));
+  out.u8(static_cast<uint8_t>(
+    static_cast<unsigned>(x.what) | (x.is_new ? feed_flag_new : 0)
+    | (x.omits_values ? feed_flag_omits : 0)
+    | (x.old_value ? feed_flag_old_value : 0) | (x.value ? feed_flag_value : 0)
+    | (x.elements ? feed_flag_elements : 0)));
   out.u8(static_cast<uint8_t>(x.type));
   out.varint(x.version.era);
   out.varint(x.version.counter);
@@ -30,6 +31,8 @@ void write_feed_record(byte_writer& out, const feed_record& x) {
     out.bytes(*x.old_value);
   if (x.value)
     out.bytes(*x.value);
+  if (x.elements)
+    out.bytes(*x.elements);
 }
 
 feed_record read_feed_record(byte_reader& in) {
@@ -48,6 +51,8 @@ feed_record read_feed_record(byte_reader& in) {
     x.old_value = in.bytes();
   if ((flags & feed_flag_value) != 0)
     x.value = in.bytes();
+  if ((flags & feed_flag_elements) != 0)
+    x.elements = in.bytes();
   // Fails the reader.
   if (x.what > feed_record::kind::flush || x.type > value_kind::stream)
     in.raw(in.remaining() + 1);

@@ -50,6 +50,8 @@ struct feed_record {
   /// Only strings have values.
   std::optional<std::string_view> old_value;
   std::optional<std::string_view> value;
+  /// Of a write to a large collection that existed: encoded `element_changes`.
+  std::optional<std::string_view> elements;
 };
 
 void write_feed_record(byte_writer& out, const feed_record& x);
@@ -75,6 +77,14 @@ struct feed_request {
   std::string key;
   std::string prefix;
   uint64_t max_bytes = 0;
+};
+
+/// What a partition tells a backup or a standby's follower about itself.
+struct partition_figures {
+  /// Including those that have expired and are not deleted yet.
+  uint64_t keys = 0;
+  /// As in `mark_request`.
+  std::string mark;
 };
 
 struct feed_page {
@@ -110,6 +120,9 @@ struct feed_page {
   bool awaits_merge = false;
   /// Filled by `add`.
   std::string records;
+  /// Of `locate` with a pin, and of a `mark_request`. It needs
+  /// `feature::checked_points`.
+  std::optional<partition_figures> figures{};
 
   void add(const feed_position& at, const feed_record& x);
   /// False if the records are malformed.

@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/feed/feed_recorder.hpp"
 
+#include "covey/core/linearizable/rows/patch_rows.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 
 #include <algorithm>
@@ -72,6 +73,9 @@ public:
     add_old_value(old, x);
     if (db_.context().feed.content != feed_content::keys)
       x.value = value_of(now, db_.changes(), x);
+    if (old.exists && x.type != value_kind::string
+        && old.head.collection == now.head.collection)
+      add_elements(old, now, x);
     feed_.append(x);
   }
 
@@ -92,6 +96,21 @@ private:
     auto i = commands.find(x.key);
     return i != commands.end() ? std::string_view{i->second}
                                : std::string_view{};
+  }
+
+  void add_elements(const key_image& old, const key_image& now,
+                    feed_record& x) {
+    constexpr size_t max_bytes = 1 << 20;
+    if (!db_.context().has_checked_points)
+      return;
+    auto changes = changed_elements(db_, now.head, old.value, now.value);
+    if (!changes)
+      return;
+    elements_ = encode(*changes);
+    if (elements_.size() > std::min(room_, max_bytes))
+      return;
+    room_ -= elements_.size();
+    x.elements = elements_;
   }
 
   void add_old_value(key_image& old, feed_record& x) {
@@ -128,6 +147,7 @@ private:
   /// The bytes of values that may still be recorded.
   size_t room_ = 0;
   std::string old_value_;
+  std::string elements_;
 };
 
 } // namespace

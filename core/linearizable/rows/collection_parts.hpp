@@ -30,6 +30,15 @@ private:
   std::deque<std::pair<std::string, std::string>> items_;
 };
 
+/// A row of a collection that an operation has changed.
+struct changed_row {
+  /// What follows the collection's prefix.
+  std::string_view name;
+  bool is_deleted = false;
+};
+/// In ascending order.
+using changed_rows = std::vector<changed_row>;
+
 /// Fills `out` with the items from `cursor` on. The first cursor is 0. Returns
 /// the next cursor, or 0 at the end.
 uint64_t read_part(database& db, const key_head& head, uint64_t cursor,

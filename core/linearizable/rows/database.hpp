@@ -140,6 +140,8 @@ struct execution_context {
   bool may_split_strings = false;
   /// Every member can read log entries that are pieces of an operation.
   bool may_stage_entries = false;
+  /// Every member has `feature::checked_points`.
+  bool has_checked_points = false;
   /// Every member understands `operation_status::deferred`.
   bool may_defer = false;
   /// Every member can decode a failure in place of a reply.

@@ -1,5 +1,7 @@
 #include "covey/core/linearizable/rows/row_collection.hpp"
 
+#include "covey/core/values/collection_patch.hpp"
+
 #include <algorithm>
 
 namespace covey::core {
@@ -9,10 +11,6 @@ namespace {
 constexpr uint64_t bucket_count = uint64_t{1} << 63;
 /// Of the lengths of a field and its value.
 constexpr size_t usual_length_bytes = 4;
-
-uint64_t bucket_of(std::string_view field) {
-  return hash64(field) % bucket_count;
-}
 
 uint64_t bucket_in(std::string_view row) {
   return byte_reader{row.substr(row.size() - sizeof(uint64_t))}.u64();
@@ -56,7 +54,7 @@ collection_items& row_collection::read_bucket(std::string_view field) {
   constexpr size_t long_field_bytes = 1024;
   if (field.size() > long_field_bytes && !db_.count_read(field.size()))
     field = {};
-  auto bucket = bucket_of(field);
+  auto bucket = bucket_of_field(field);
   if (std::exchange(last_bucket_, bucket) == bucket)
     return last_items_;
   last_items_.clear();
@@ -157,6 +155,13 @@ uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
                   return next == 0;
                 });
   return next;
+}
+
+collection_items row_collection::bucket(uint64_t number) {
+  collection_items result;
+  if (auto row = db_.get_row(key_of(number)))
+    decode_bucket(*row, result);
+  return result;
 }
 
 collection_items row_collection::all() {

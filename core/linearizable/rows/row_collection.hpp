@@ -29,6 +29,9 @@ public:
   /// See `core::read_part`.
   uint64_t read_part(uint64_t cursor, collection_part& out);
 
+  /// The elements whose `bucket_of_field` is `number`.
+  collection_items bucket(uint64_t number);
+
   bool changed() const {
     return changed_;
   }

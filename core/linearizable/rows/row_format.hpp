@@ -76,6 +76,7 @@ inline constexpr std::string_view size = "z";
 inline constexpr std::string_view intents = "i";
 inline constexpr std::string_view merge = "j";
 inline constexpr std::string_view data_size = "e";
+inline constexpr std::string_view standby_mark = "y";
 /// Heads, elements and expiry rows of all generations.
 inline constexpr std::string_view all_data = "d";
 static_assert(
@@ -84,7 +85,7 @@ static_assert(
       totals,        sessions,           settings,  requests, request_lists,
       request_clock, request_deadlines,  garbage,   pins,     undo,
       feed_state,    feed_chunks,        range,     size,     intents,
-      merge,         inherited_requests, data_size, all_data};
+      merge,         inherited_requests, data_size, all_data, standby_mark};
     for (size_t i = 0; i < kinds.size(); ++i)
       for (size_t j = 0; j < i; ++j)
         if (kinds[i] == kinds[j])

@@ -23,8 +23,10 @@ constexpr int64_t max_recovery_days = 35;
 struct restorable_times {
   uint64_t earliest_ms;
   uint64_t latest_ms;
+  std::vector<std::pair<uint64_t, uint64_t>> gaps;
 
-  restorable_times(const table_record& table, const store& data) {
+  restorable_times(const table_record& table, const store& data)
+    : gaps(data.archive().gaps) {
     auto now_ms = data.date_ms();
     earliest_ms = std::max(
       {table.recoverable_since_ms, data.archive().oldest_ms,
@@ -201,7 +203,15 @@ uint64_t checked_time(const restorable_times& times, uint64_t time_ms) {
                     "RestoreDateTime must be between "
                       + utc_text_with_ms(times.earliest_ms) + "Z and "
                       + utc_text_with_ms(times.latest_ms) + 'Z'};
-  return std::max(time_ms, times.earliest_ms);
+  time_ms = std::max(time_ms, times.earliest_ms);
+  for (auto [from_ms, to_ms] : times.gaps)
+    if (from_ms < time_ms && time_ms < to_ms)
+      throw api_error{"InvalidRestoreTimeException",
+                      "The archiver has saved no changes between "
+                        + utc_text_with_ms(from_ms) + "Z and "
+                        + utc_text_with_ms(to_ms)
+                        + "Z; RestoreDateTime must be outside this gap"};
+  return time_ms;
 }
 
 /// Of several deleted tables with this name, restores the one that existed at
@@ -225,6 +235,9 @@ void restore_deleted_table(api_exchange& x, const restore_target& target,
         return otherwise();
       restorable_times times{found->table, x.parts().data};
       times.latest_ms = found->data_ms;
+      // The deletion has waited for a point.
+      if (!time_ms)
+        times.gaps.clear();
       auto at_ms = checked_time(times, time_ms.value_or(times.latest_ms));
       begin_restore(x, target,
                     restored_table(found->table, target.name, at_ms));

@@ -19,6 +19,9 @@ row_list::row_list(database& db, const std::optional<key_head>& head)
     return;
   byte_reader in{head_.value};
   first_ = in.u64();
+  // See `apply_patch`.
+  if (in.remaining() == sizeof(uint64_t))
+    in.u64();
   if (!in.done())
     db_.fail_damaged();
 }
@@ -169,6 +172,19 @@ void row_list::trim(uint64_t first, uint64_t count) {
   head_.collection = kept.head_.collection;
   head_.size = count;
   first_ = kept.first_;
+}
+
+void row_list::move_ends(uint64_t shift, uint64_t count) {
+  auto first = first_ + shift;
+  auto end = first_ + size();
+  drop(side::left, std::clamp(first, first_, end) - first_);
+  drop(side::right, end - std::clamp(first + count, first_, end));
+  if (size() == 0)
+    first_ = first;
+  while (first_ > first && ok())
+    push(side::left, {});
+  while (size() < count && ok())
+    push(side::right, {});
 }
 
 key_head row_list::head() const {

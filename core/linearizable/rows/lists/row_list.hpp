@@ -42,6 +42,9 @@ public:
   void erase(const std::vector<uint64_t>& indexes);
   /// Keeps `count` elements from `first` on.
   void trim(uint64_t first, uint64_t count);
+  /// Adds `shift` to the first position, modulo 2^64, and sets the size. The
+  /// remaining elements keep their positions, and new ones are empty.
+  void move_ends(uint64_t shift, uint64_t count);
 
   key_head head() const;
   /// Stores the list, or removes the key if the list is empty. `old` is the

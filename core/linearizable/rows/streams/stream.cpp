@@ -7,7 +7,6 @@ namespace covey::core::streams {
 namespace {
 
 // DO NOT CHANGE: the tags are stored.
-constexpr uint8_t entries_tag = 0x80;
 constexpr uint8_t group_names_tag = 0x81;
 constexpr uint8_t groups_tag = 0x82;
 

@@ -7,6 +7,9 @@
 
 namespace covey::core::streams {
 
+/// Of the rows of the entries and of their index. DO NOT CHANGE: it is stored.
+inline constexpr uint8_t entries_tag = 0x80;
+
 struct stream_state {
   entry_id last_id;
   /// The greatest ID that XDEL has deleted.

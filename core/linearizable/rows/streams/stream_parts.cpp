@@ -14,6 +14,7 @@ constexpr unsigned position_bits = 36;
 constexpr uint64_t position_mask = (uint64_t{1} << position_bits) - 1;
 constexpr uint64_t entries_section = 1;
 constexpr uint64_t first_group_section = 2;
+static_assert(first_group_cursor == first_group_section << position_bits);
 
 using stream_item = std::pair<std::string, std::string>;
 
