@@ -5,6 +5,8 @@ Writes: redis-benchmark runs with and without the archiver and its feed, in turn
 the longest time from one point's instant until the next point is stored.
 Size: memory is the peak resident size of each command, with --keys and with a tenth of them.
 Table: one table has 1% of --items, and is restored alone and with all others.
+Queue: a list has --keys jobs, and then gains and loses 100.
+Verify: --points points in a bucket whose requests take 30 ms each.
 Presets: the standby has TLS and the 17 stored keyspaces of the combined presets.
 """
 
@@ -22,12 +24,14 @@ from collections.abc import Iterator
 from typing import Any
 
 import checkout  # noqa: F401
-from feed import alter, leader_port
+from feed import alter, leader_port, partitions
 from tests.harness import dynamodb
 from tests.harness.cluster import PORT_POOL, wait_until
+from tests.harness.loopback import isolate
 from tests.harness.preset_cluster import PresetCluster
 from tests.harness.resources import memory_mb
 from tests.harness.resp import Connection
+from tests.harness.s3 import BUCKET, FaultyProxy, S3Server
 
 WAIT_SECONDS = 600
 
@@ -43,6 +47,7 @@ def running_cluster() -> Iterator[Any]:
         for node in cluster:
             node.knobs |= {"redis.port": PORT_POOL.take(), "runtime.workers": 1}
         dynamodb.start_serving(cluster)
+        wait_until(lambda: partitions(cluster)[0]["leader"], WAIT_SECONDS, "it has a leader")
         yield cluster
 
 
@@ -174,6 +179,54 @@ def measure_table(asked: argparse.Namespace) -> None:
         show("Restoring a table of 1%, against all", f"{one / whole:.3f}")
 
 
+def measure_queue(asked: argparse.Namespace) -> None:
+    def jobs(first: int, count: int) -> list[str]:
+        numbers = range(first, first + count)
+        return [json.dumps({"id": i, "args": os.urandom(80).hex()}) for i in numbers]
+
+    with running_cluster() as cluster, Connection(leader_port(cluster), WAIT_SECONDS) as redis:
+        for first in range(0, asked.keys, 5000):
+            redis.run(["RPUSH", "queue", *jobs(first, 5000)])
+        with Follower(cluster, "backup", cluster.home / "archive") as archiver:
+            added = jobs(asked.keys, 100)
+            pairs = [(["RPUSH", "queue", job], ["LPOP", "queue"]) for job in added]
+            redis.run_pipeline([x for pair in pairs for x in pair])
+            point = wait_until(lambda: archiver.points[1:], WAIT_SECONDS, "the second point")[0]
+        for figure, label in ("bytes_read", "read"), ("bytes", "stored"):
+            ratio = point[figure] / sum(map(len, added))
+            show(f"Bytes {label} for 100 pushes and pops, against the jobs", f"{ratio:.2f}")
+
+
+def measure_verify(asked: argparse.Namespace) -> None:
+    with running_cluster() as cluster, contextlib.closing(S3Server()) as s3:
+        location = cluster.home / "archive"
+        with Follower(cluster, "backup", location) as archiver:
+            write(cluster, 100, 100)
+            wait_until(lambda: archiver.points[1:], WAIT_SECONDS, "the second point")
+        for path in location.rglob("*.*"):
+            s3.put(str(path.relative_to(location)), path.read_bytes())
+        # Real points would take a day, so the second one is repeated.
+        series = location / "points/keyspace-default/0000000000"
+        second = json.loads((series / "0000000002.json").read_text())
+        del second["checksum"]
+        names = [x["name"] for x in second["keyspaces"][0]["files"]]
+        files = {name: (series / name).read_bytes() for name in names}
+
+        def add_point(number: int) -> None:
+            folder = f"points/keyspace-default/{number - number % 200:010}"
+            point = second | {"id": f"{folder}/{number:010}", "time_ms": second["time_ms"] + number}
+            point["point"] = {"number": number, "origin": number}
+            s3.put(f"{point['id']}.json", json.dumps(point).encode())
+            for name, content in files.items() if number % 200 in (0, 3) else ():
+                s3.put(f"{folder}/{name}", content)
+
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(add_point, range(3, asked.points + 1)))
+        with FaultyProxy(s3, lambda *_: time.sleep(0.03)) as proxy:
+            seconds = run(cluster, "verify", f"s3://{BUCKET}", proxy.option)[0]
+        show(f"Verifying {asked.points:,} points, s", f"{seconds:.0f}")
+
+
 def measure_presets(asked: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         primary, standby = (
@@ -191,7 +244,7 @@ def measure_presets(asked: argparse.Namespace) -> None:
 
 def main() -> None:
     parts = {"writes": measure_writes, "size": measure_size, "table": measure_table}
-    parts["presets"] = measure_presets
+    parts |= {"queue": measure_queue, "verify": measure_verify, "presets": measure_presets}
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
@@ -200,6 +253,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=22, help="of each measurement of writes")
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--items", type=int, default=300_000)
+    parser.add_argument("--points", type=int, default=10_000)
     asked = parser.parse_args()
     for name, measure in parts.items():
         if asked.only in (None, name):
@@ -207,4 +261,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    isolate()
     main()

@@ -16,6 +16,8 @@ struct s3_options {
   std::string credentials_file;
   /// The endpoint's host names the bucket, so paths do not.
   bool is_virtual_host = false;
+  /// "AES256", "aws:kms" or the ID of a KMS key. Empty: as the bucket says.
+  std::string server_encryption;
 };
 
 /// Where the backups are stored.
@@ -29,13 +31,17 @@ struct location_arguments {
 
 /// Which backup or restore point to read.
 struct choice_arguments {
-  /// A backup's ID, a time or an age. If this is empty, restore reads the
-  /// newest backup, and verify reads all backups.
+  /// A backup's ID, a time, an age or point:NUMBER. If this is empty, restore
+  /// reads the newest backup, and verify reads all backups.
   std::string at;
   /// Whether restore was given --at, even with an empty value.
   bool has_at = false;
   /// Leave out the damaged parts of the backup instead of failing.
   bool skips_damage = false;
+  /// Take the point before a gap instead of failing.
+  bool accepts_earlier = false;
+  /// Ignore the backup's description.
+  bool is_data_only = false;
 };
 
 struct backup_arguments : common_arguments {
@@ -56,6 +62,8 @@ struct backup_arguments : common_arguments {
   uint64_t scan_interval_s = 86'400;
   /// How long points stay restorable, or 0 if --keep was not given.
   uint64_t keep_s = 0;
+  /// All content is compared with the cluster within this time.
+  uint64_t compare_interval_s = 604'800;
   /// The memory for the changed keys of one keyspace.
   uint32_t memory_mb = 256;
 };
@@ -73,8 +81,6 @@ struct restore_arguments : common_arguments {
 
   /// Decrypts the users' secrets. Without a key, the secrets are left out.
   std::string secrets_key;
-  /// Ignore the backup's description.
-  bool is_data_only = false;
   /// Apply the description even to a cluster that is in use.
   bool with_description = false;
 

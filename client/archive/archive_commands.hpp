@@ -3,11 +3,16 @@
 #pragma once
 
 #include "covey/client/archive/archive_arguments.hpp"
+#include "covey/client/backup/manifest.hpp"
 
 namespace covey::client {
 
 /// backup --follow. Returns after an interrupt.
 void run_archiver(const backup_arguments& opts, client& kv);
+/// backup, beside a running archiver: adds a point of each keyspace of
+/// `wanted`. The result has their files, and an ID that selects them.
+backup_manifest take_points_now(const backup_arguments& opts, client& kv,
+                                backup_manifest wanted);
 /// restore --follow and --promote.
 int run_standby(const restore_arguments& opts, client& kv);
 /// restore --table.

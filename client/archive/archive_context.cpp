@@ -1,8 +1,10 @@
 #include "covey/client/archive/archive_context.hpp"
 
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/wall_clock.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 
 #include <algorithm>
@@ -23,6 +25,13 @@ microseconds time_on() {
 uint64_t steady_ms_plus(microseconds offset) {
   return static_cast<uint64_t>(
     (time_on<std::chrono::steady_clock>() + offset).count() / 1000);
+}
+
+[[noreturn]] void refuse_location(const backup_location& location) {
+  throw backup_error{"'" + location.store().path_of()
+                       + "' has the points of another cluster; "
+                         "a rebuilt or promoted cluster needs a new location",
+                     backup_error::kind::usage};
 }
 
 } // namespace
@@ -65,6 +74,13 @@ bool problem_list::attempt(const std::string& task,
   return error.empty();
 }
 
+void problem_list::note(const std::string& task, const std::string& fault) {
+  std::lock_guard<std::mutex> guard{mutex_};
+  noted_ = task + ": " + fault;
+  noted_until_ = std::chrono::steady_clock::now() + std::chrono::hours{1};
+  print_warning(command_, noted_);
+}
+
 void problem_list::forget(const std::string& task) {
   std::lock_guard<std::mutex> guard{mutex_};
   errors_.erase(task);
@@ -72,9 +88,9 @@ void problem_list::forget(const std::string& task) {
 
 std::string problem_list::first() {
   std::lock_guard<std::mutex> guard{mutex_};
-  return errors_.empty()
-           ? ""
-           : errors_.begin()->first + ": " + errors_.begin()->second;
+  if (!errors_.empty())
+    return errors_.begin()->first + ": " + errors_.begin()->second;
+  return std::chrono::steady_clock::now() < noted_until_ ? noted_ : "";
 }
 
 wire::StatusReply archive_context::describe() {
@@ -91,11 +107,19 @@ wire::StatusReply archive_context::describe() {
     throw backup_error{
       "continuous backup needs release 0.5.0; upgrade all nodes"};
   if (cluster_id_ != 0 && cluster_id_ != status.cluster_id())
-    throw backup_error{"'" + location.store().path_of()
-                         + "' has the points of another cluster; "
-                           "a rebuilt or promoted cluster needs a new location",
-                       backup_error::kind::usage};
+    refuse_location(location);
+  own_id_ = status.has_backup() ? status.cluster_id() : 0;
   return status;
+}
+
+void archive_context::check_location() {
+  if (own_id_ == 0)
+    return;
+  auto owner = read_progress(location).cluster_id;
+  if (owner != own_id_)
+    owner = owner_of_points(location).point.cluster_id;
+  if (owner != 0 && owner != own_id_)
+    refuse_location(location);
 }
 
 void archive_context::choose_clock(int64_t cluster_lead_ms) {
@@ -107,7 +131,14 @@ void archive_context::choose_clock(int64_t cluster_lead_ms) {
   auto old = offset_.load();
   offset_
     = old.count() != 0 && abs(ours - old) < abs(theirs - old) ? ours : theirs;
-  earliest_offset_ = std::min(ours, theirs);
+  auto elapsed = steady - chosen_at_.exchange(steady);
+  earliest_offset_
+    = std::min({ours, theirs,
+                old.count() != 0 ? earliest_offset_.load() + elapsed : ours});
+}
+
+std::chrono::seconds archive_context::check_period() const {
+  return std::chrono::seconds{std::min<uint64_t>(20 * opts.interval_s, 300)};
 }
 
 uint64_t archive_context::now_ms() const {

@@ -2,7 +2,10 @@
 // cluster's description, and reports to the cluster's monitoring.
 
 #include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/archive_progress.hpp"
+#include "covey/client/archive/archiver_role.hpp"
 #include "covey/client/archive/backup_source.hpp"
+#include "covey/client/archive/description_recorder.hpp"
 #include "covey/client/archive/keyspace_archiver.hpp"
 #include "covey/client/archive/point_merging.hpp"
 #include "covey/client/archive/table_jobs.hpp"
@@ -17,7 +20,6 @@ namespace {
 
 constexpr uint64_t max_full_period_ms = uint64_t{7} * 24 * 3600 * 1000;
 constexpr uint64_t max_expiry_period_ms = uint64_t{3600} * 1000;
-constexpr uint64_t default_keep_s = uint64_t{35} * 24 * 3600;
 constexpr uint64_t archiver_tick_ms = 500;
 
 class archiver {
@@ -38,13 +40,13 @@ private:
     std::lock_guard<std::mutex> guard{mutex_};
     return keyspaces_;
   }
-  void load_description();
-  void record_description(const wire::StatusReply& status);
+  void follow_cluster();
   void follow_keyspaces(const wire::StatusReply& status);
+  void save_progress(bool is_last);
   void announce();
   // Each of these has a thread.
   void merge_points();
-  void apply_retention();
+  void apply_retention(uint64_t keep_ms);
   void run_table_jobs();
   /// Runs `work`, and starts a new chain if that finds damage.
   bool maintain(const std::string& task, keyspace_archiver& points,
@@ -52,71 +54,41 @@ private:
 
   archive_context context_;
   const backup_arguments& opts_ = context_.opts;
-  point_series descriptions_{context_.location, {}};
-  backup_manifest description_;
-  /// Of the cluster when `description_` was current; 0 after a failure.
-  uint64_t described_epoch_ = 0;
+  description_recorder description_{context_};
+  archiver_role role_;
+  std::atomic<bool> runs_table_jobs_{false};
+  archive_progress saved_;
+  uint64_t saved_ms_ = 0;
   wire::BackupRecord::Points announced_;
   uint64_t announced_ms_ = 0;
   /// When no task was last failing.
   uint64_t healthy_ms_ = 0;
-  /// Without --keep, that of the previous run.
-  std::atomic<uint64_t> keep_s_{opts_.keep_s};
-  std::atomic<uint64_t> oldest_ms_{0};
   std::mutex mutex_;
   keyspace_map keyspaces_;
+  /// The first restorable time by keyspace. The empty name has that of all.
+  std::map<std::string, uint64_t> oldest_ms_;
 };
 
-void archiver::load_description() {
-  auto number = descriptions_.newest();
-  description_ = number != 0 ? descriptions_.read(number) : backup_manifest{};
-  context_.expect_cluster(description_.point.cluster_id);
-  if (keep_s_ == 0)
-    keep_s_ = number != 0 ? description_.point.keep_s : default_keep_s;
-  while (context_.describe().cluster_id() == 0) {
-    wire::StatusRequest request;
-    request.set_basic(true);
-    request.mutable_completed_backup()->set_cluster_id(1);
-    checked_reply(context_.kv.status(opts_.request, std::move(request)));
-  }
-}
-
-void archiver::record_description(const wire::StatusReply& status) {
-  auto next = manifest_of_cluster(opts_, status);
-  auto followed = keyspaces();
-  const auto& was_new = description_.point.new_keyspaces;
-  for (const auto& ks : next.keyspaces)
-    if (const auto& name = ks.settings.name();
-        description_.point.number != 0
-        && (description_.find(name) == nullptr
-            || std::count(was_new.begin(), was_new.end(), name) != 0)
-        && (!followed[name].points
-            || followed[name].points->state().number == 0))
-      next.point.new_keyspaces.push_back(name);
-  if (status.epoch_number() + 1 <= described_epoch_
-      && next.point.new_keyspaces == was_new)
-    return;
-  described_epoch_ = 0;
-  if (description_.point.number != 0)
-    check_same_source(context_.location, description_, next);
-  add_description(opts_, context_.kv, status, next);
-  next.point.cluster_id = status.cluster_id();
-  next.point.interval_s = opts_.interval_s;
-  next.point.keep_s = keep_s_;
-  next.point.number = description_.point.number + 1;
-  next.time_ms = std::max(context_.now_ms(), description_.time_ms + 1);
-  // Most epochs only move or split partitions.
-  if (next.description.text != description_.description.text
-      || opts_.keyspace_given || next.point.keep_s != description_.point.keep_s
-      || next.point.interval_s != description_.point.interval_s
-      || next.description.secrets != description_.description.secrets
-      || next.point.cluster_id != description_.point.cluster_id
-      || next.point.new_keyspaces != was_new) {
-    descriptions_.write(next, point_form::original);
-    description_ = next;
-    context_.expect_cluster(next.point.cluster_id);
-  }
-  described_epoch_ = status.epoch_number() + 1;
+void archiver::follow_cluster() {
+  description_.load();
+  auto status = context_.describe();
+  auto was_main = role_.is_main();
+  role_.update(status, description_.newest().point);
+  if (was_main && !role_.is_main() && !opts_.keyspace_given)
+    print_warning("backup",
+                  "the archiver of another location reports to monitoring and "
+                  "runs DynamoDB's backups; to replace it, stop it and run "
+                  "'covey backup LOCATION --unfollow'");
+  description_.record(
+    status, role_.is_secondary(), [all = keyspaces()](const std::string& name) {
+      auto x = all.find(name);
+      return x != all.end() && x->second.points->state().number != 0;
+    });
+  follow_keyspaces(status);
+  // One keyspace must not pass for a backup of the cluster.
+  runs_table_jobs_ = !opts_.keyspace_given && role_.is_confirmed()
+                     && (description_.newest().point.location_id
+                         == status.backup().points().location());
 }
 
 void archiver::follow_keyspaces(const wire::StatusReply& status) {
@@ -139,32 +111,81 @@ void archiver::follow_keyspaces(const wire::StatusReply& status) {
   keyspaces_.swap(next);
 }
 
+void archiver::save_progress(bool is_last) {
+  const auto& description = description_.newest();
+  if (!description.is_checked)
+    return;
+  if (saved_.description == 0)
+    saved_ = read_progress(context_.location);
+  archive_progress next{
+    description.point.cluster_id, description.point.number, {}};
+  auto is_news = next.description != saved_.description;
+  for (const auto& [name, x] : keyspaces()) {
+    // The stored entry is the only trace of points that are lost.
+    auto entry = saved_.keyspaces[name];
+    if (auto state = x.points->state();
+        state.number != 0 && !state.has_lost_points) {
+      is_news = is_news || state.number != entry.number;
+      entry = {state.number, state.current_ms};
+    }
+    if (entry.number != 0)
+      next.keyspaces[name] = entry;
+  }
+  auto now_ms = context_.now_ms();
+  auto pause_ms = (is_news ? 500 : 1000) * opts_.interval_s;
+  if (now_ms - saved_ms_ < pause_ms && !is_last)
+    return;
+  context_.check_location();
+  write_progress(context_.location, next);
+  saved_ = std::move(next);
+  saved_ms_ = now_ms;
+}
+
 void archiver::announce() {
   auto now_ms = context_.now_ms();
-  auto newest_ms = now_ms;
+  auto interval_ms = 1000 * opts_.interval_s;
+  auto all = keyspaces();
   uint64_t latest_ms = 0;
-  for (const auto& [name, x] : keyspaces()) {
-    newest_ms = std::min(newest_ms, x.points->state().complete_ms);
+  for (const auto& [name, x] : all)
     latest_ms = std::max(latest_ms, x.points->state().point_ms);
-  }
   context_.problems.attempt("the clock", [&] {
-    if (latest_ms > now_ms + point_grace_ms)
+    if (latest_ms > now_ms + point_grace_ms
+        && !description_.newest().is_checked)
       throw backup_error{"a wrong clock has dated the newest points in the "
-                         "future, so --at cannot select "
-                         "them; correct the clocks, and use a new location"};
+                         "future, so --at cannot select them; correct the "
+                         "clocks, and run 'covey upgrade finish'"};
   });
   wire::BackupRecord::Points next;
   next.set_problem(context_.problems.first());
+  next.set_location(description_.newest().point.location_id);
   if (next.problem().empty() || healthy_ms_ == 0)
     healthy_ms_ = now_ms;
-  auto interval_ms = 1000 * opts_.interval_s;
-  next.set_oldest_ms(newest_ms != 0 ? oldest_ms_.load() : 0);
-  next.set_newest_ms(newest_ms);
-  // The first point may take hours.
-  next.set_deadline_ms((newest_ms != 0 ? newest_ms : healthy_ms_)
-                       + 3 * interval_ms + point_grace_ms);
+  auto set_times = [&](auto& out, const std::string& name, uint64_t newest_ms) {
+    std::lock_guard<std::mutex> guard{mutex_};
+    out.set_oldest_ms(newest_ms != 0 ? oldest_ms_[name] : 0);
+    out.set_newest_ms(newest_ms);
+    // The first point may take hours.
+    out.set_deadline_ms((newest_ms != 0 ? newest_ms : healthy_ms_)
+                        + 3 * interval_ms + point_grace_ms);
+  };
+  auto newest_ms = now_ms;
+  for (const auto& [name, x] : all) {
+    auto state = x.points->state();
+    newest_ms = std::min(newest_ms, state.complete_ms);
+    if (!x.has_tables || next.location() == 0)
+      continue;
+    auto& times = *next.add_keyspaces();
+    times.set_name(name);
+    set_times(times, name, state.complete_ms);
+    for (auto gap : state.gaps) {
+      auto& out = *times.add_gaps();
+      out.set_from_ms(gap.from_ms);
+      out.set_to_ms(gap.to_ms);
+    }
+  }
+  set_times(next, {}, newest_ms);
   // Each announcement costs every node a write.
-  if (now_ms - announced_ms_ < interval_ms
+  if (now_ms - announced_ms_ < interval_ms && role_.is_confirmed()
       && next.oldest_ms() == announced_.oldest_ms()
       && newest_ms < announced_.newest_ms() + interval_ms / 2)
     return;
@@ -176,13 +197,14 @@ void archiver::announce() {
 bool archiver::maintain(const std::string& task, keyspace_archiver& points,
                         const std::function<void()>& work) {
   return context_.problems.attempt(task, [&, number = points.state().number] {
+    context_.check_location();
     try {
       work();
     } catch (const backup_error& error) {
       if (!error.is_data_loss())
         throw;
-      print_warning("backup",
-                    error.what() + std::string{"; taking a full point"});
+      context_.problems.note(task, error.what()
+                                     + std::string{"; taking a full point"});
       points.report_damage(number);
     }
   });
@@ -210,27 +232,31 @@ void archiver::merge_points() {
   }
 }
 
-void archiver::apply_retention() {
-  auto keep_ms = 1000 * keep_s_;
+void archiver::apply_retention(uint64_t keep_ms) {
   auto expire = [&] {
+    context_.check_location();
     auto followed = keyspaces();
     auto now_ms = context_.earliest_now_ms();
     auto cutoff_ms = now_ms - std::min(now_ms, keep_ms);
-    expire_points(descriptions_, cutoff_ms);
-    auto first = descriptions_.read(descriptions_.oldest());
-    auto oldest_ms = std::max(first.time_ms, cutoff_ms);
+    point_series descriptions{context_.location, {}};
+    expire_points(descriptions, cutoff_ms, context_.now_ms());
+    auto first = descriptions.readable_up_to(descriptions.oldest());
+    std::map<std::string, uint64_t> oldest_ms;
+    auto& of_all = oldest_ms[{}] = std::max(first.time_ms, cutoff_ms);
     for (const auto& name : point_series::keyspaces_in(context_.location)) {
       point_series series{context_.location, name};
-      expire_points(series, cutoff_ms);
-      auto oldest = series.oldest();
-      if (oldest != 0 && first.find(name) != nullptr)
-        oldest_ms = std::max(oldest_ms, series.read(oldest).time_ms);
+      expire_points(series, cutoff_ms, context_.now_ms());
+      auto oldest = series.readable_up_to(series.oldest());
+      oldest_ms[name] = std::max(oldest.time_ms, cutoff_ms);
+      if (oldest.point.number != 0 && first.find(name) != nullptr)
+        of_all = std::max(of_all, oldest.time_ms);
       else if (auto last = series.newest();
                last != 0 && followed.count(name) == 0
                && series.read(last).time_ms < cutoff_ms)
         series.remove_before(last + 1);
     }
-    oldest_ms_ = oldest_ms;
+    std::lock_guard<std::mutex> guard{mutex_};
+    oldest_ms_ = std::move(oldest_ms);
   };
   auto all_have_points = [this] {
     auto all = keyspaces();
@@ -256,7 +282,7 @@ void archiver::run_table_jobs() {
   std::map<std::string, table_jobs> all;
   while (sleep_unless_interrupted(archiver_tick_ms))
     for (const auto& x : keyspaces())
-      if (x.second.has_tables)
+      if (x.second.has_tables && runs_table_jobs_)
         context_.problems.attempt("tables in " + x.first, [&] {
           all.try_emplace(x.first, context_, x.first)
             .first->second.poll(*x.second.points);
@@ -264,30 +290,45 @@ void archiver::run_table_jobs() {
 }
 
 void archiver::run() {
-  auto follow_cluster = [this] {
-    if (described_epoch_ == 0)
-      load_description();
-    auto status = context_.describe();
-    record_description(status);
-    follow_keyspaces(status);
-  };
   context_.location.store().lock("points");
   follow_cluster();
   std::vector<std::thread> threads;
   threads.emplace_back(&archiver::merge_points, this);
-  threads.emplace_back(&archiver::apply_retention, this);
-  // One keyspace must not pass for a backup of the cluster.
-  if (!opts_.keyspace_given)
-    threads.emplace_back(&archiver::run_table_jobs, this);
+  threads.emplace_back(&archiver::apply_retention, this,
+                       1000 * description_.newest().point.keep_s);
+  threads.emplace_back(&archiver::run_table_jobs, this);
+  auto& problems = context_.problems;
+  auto reports = [this] {
+    return !opts_.keyspace_given && role_.is_main();
+  };
+  auto is_own_location = true;
   while (sleep_unless_interrupted(archiver_tick_ms)) {
-    context_.problems.attempt("the cluster", follow_cluster);
-    if (!opts_.keyspace_given)
-      context_.problems.attempt("the report to monitoring", [this] {
+    is_own_location = problems.attempt("the cluster", [this] {
+      follow_cluster();
+    });
+    if (is_own_location)
+      problems.attempt("the note of progress", [this] {
+        save_progress(false);
+      });
+    if (reports())
+      problems.attempt("the report to monitoring", [this] {
         announce();
       });
   }
   for (auto& thread : threads)
     thread.join();
+  problems.attempt("the note of progress", [&] {
+    if (is_own_location)
+      save_progress(true);
+  });
+  // The archiver of a new location may take over at once.
+  announced_.set_stopped(true);
+  problems.attempt("the report to monitoring", [&] {
+    if (is_own_location && reports() && announced_.location() != 0
+        && context_.describe().backup().points().location()
+             == announced_.location())
+      announce_points(opts_, context_.kv, announced_);
+  });
 }
 
 } // namespace

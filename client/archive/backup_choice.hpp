@@ -12,7 +12,7 @@ struct chosen_backup {
   /// Its last manifest has the description and the wanted keyspaces, and an ID
   /// that selects the same data as --at.
   backup_chain chain;
-  /// With --skip-damaged: why the oldest backups of the chain are missing.
+  /// With --skip-damaged: why some backups of the chain are missing.
   std::string damage{};
   /// The time of each keyspace, if that was chosen by a time or has points.
   std::map<std::string, uint64_t> times{};
@@ -26,5 +26,12 @@ chosen_backup choose_backup(backup_location& location,
                             const common_arguments& opts,
                             const choice_arguments& choice,
                             const keyspace_filter& is_wanted = {});
+
+/// Its number is 0 if the location has no points. If the description is lost
+/// and `may_lack_settings`, the result has only the keyspaces of all series,
+/// and the time 0. Throws `backup_error`.
+backup_manifest newest_description(backup_location& location,
+                                   const common_arguments& opts,
+                                   bool may_lack_settings);
 
 } // namespace covey::client

@@ -92,16 +92,40 @@ backup_manifest backup_location::read(const std::string& name,
   return result;
 }
 
-void backup_location::write(const std::string& name, const backup_manifest& x) {
+std::string backup_location::encrypted(const std::string& text) {
   if (password_.empty())
-    return store_->write(name, to_json(x), false);
+    return text;
   auto rest = network::secret_random_bytes(manifest_header_bytes);
   if (std::lock_guard<std::mutex> guard{mutex_}; !keys_.empty())
     rest.replace(0, manifest_salt_bytes, keys_.begin()->first);
-  rest += network::encrypt_once(to_json(x), key_for(rest));
+  rest += network::encrypt_once(text, key_for(rest));
   std::string bytes{encrypted_magic};
   core::byte_writer{bytes}.u64(core::hash64(rest));
-  store_->write(name, bytes + rest, false);
+  return bytes + rest;
+}
+
+void backup_location::write(const std::string& name, const backup_manifest& x) {
+  store_->write(name, encrypted(to_json(x)), false);
+}
+
+std::string backup_location::read_text(const std::string& name) {
+  return decrypted(store_->read(name, 0, max_manifest_bytes),
+                   store_->path_of(name));
+}
+
+void backup_location::write_text(const std::string& name,
+                                 const std::string& text) {
+  store_->write(name, encrypted(text), true);
+}
+
+part_target backup_location::target(const backup_manifest& backup,
+                                    std::string folder, std::string stem,
+                                    const wire::KeyspaceStatus& ks) const {
+  return {*store_, std::move(folder), std::move(stem),
+          backup.is_checked     ? row_format::compressed
+          : is_linearizable(ks) ? row_format::with_parts
+                                : row_format::plain,
+          !password_.empty()};
 }
 
 std::vector<std::string> backup_location::backups() const {

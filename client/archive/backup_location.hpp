@@ -19,16 +19,18 @@ public:
   object_store& store() const {
     return *store_;
   }
-  part_target target(std::string folder, std::string stem,
-                     const wire::KeyspaceStatus& ks) const {
-    return {*store_, std::move(folder), std::move(stem), is_linearizable(ks),
-            !password_.empty()};
-  }
+  /// For the files of one keyspace of `backup`.
+  part_target target(const backup_manifest& backup, std::string folder,
+                     std::string stem, const wire::KeyspaceStatus& ks) const;
 
   /// The manifest in the object `name`, which must have this `id`.
   backup_manifest read(const std::string& name, const std::string& id);
   /// Never replaces a manifest.
   void write(const std::string& name, const backup_manifest& x);
+
+  /// For a small object that is not a manifest, and is replaced often.
+  std::string read_text(const std::string& name);
+  void write_text(const std::string& name, const std::string& text);
 
   /// The IDs of the complete backups that are not points, the oldest first.
   std::vector<std::string> backups() const;
@@ -42,6 +44,7 @@ public:
 private:
   /// `header` has the salt and the nonce of a manifest.
   std::string key_for(std::string_view header);
+  std::string encrypted(const std::string& text);
   std::string decrypted(std::string bytes, const std::string& path);
 
   std::unique_ptr<object_store> store_;

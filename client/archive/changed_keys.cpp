@@ -9,32 +9,38 @@ namespace covey::client {
 
 namespace {
 
-/// Of the set and the sorted list, for each key.
-constexpr uint64_t changed_key_overhead_bytes = 128;
 /// Writers may be as fast as this reader, which then never sees the end.
 constexpr auto max_open_read_time = std::chrono::seconds{5};
 
 } // namespace
 
-changed_keys::changed_keys(client& kv, const request_options& how,
-                           const std::string& cursor, uint64_t max_bytes)
-  : kv_(kv), shards_(parse_feed_cursor(cursor)), max_bytes_(max_bytes) {
-  options_.request = how;
-  options_.follows = false;
+changed_keys::changed_keys(client& kv, options given, const std::string& cursor)
+  : kv_(kv), given_(std::move(given)), shards_(parse_feed_cursor(cursor)),
+    changes_(given_.max_bytes) {
+  feed_.request = given_.how;
+  feed_.follows = false;
   if (shards_.empty())
     why_unknown_ = "there is no earlier point to continue";
 }
 
-void changed_keys::add(wire::FeedRecord& x) {
+void changed_keys::add(const wire::FeedRecord& x) {
   if (x.kind() == wire::FeedRecord::FLUSH) {
     why_unknown_ = "the keyspace was flushed";
-  } else if (auto [key, is_first] = keys_.insert(std::move(*x.mutable_key()));
-             is_first) {
-    existed_ += x.created() ? 0 : 1;
-    bytes_ += key->size() + changed_key_overhead_bytes;
-    if (bytes_ > max_bytes_)
-      why_unknown_ = "the changed keys exceed --memory-mb";
+    return;
   }
+  key_change found{!x.created()};
+  if (auto elements = given_.has_patches && x.has_elements()
+                        ? core::decode_element_changes(x.elements())
+                        : std::nullopt) {
+    found.is_whole = false;
+    found.old_first = elements->old_first;
+    for (auto& span : elements->spans)
+      found.spans.add(std::move(span));
+    if (x.type() == to_string(core::value_kind::stream))
+      found.spans.add(core::span_of_element(core::stream_state_key));
+  }
+  changes_.add(place_of(slot_by_rule(given_.slots, x.key()), x.key()),
+               std::move(found));
 }
 
 void changed_keys::read(const std::vector<feed_shard>& ends) {
@@ -43,17 +49,18 @@ void changed_keys::read(const std::vector<feed_shard>& ends) {
   using clock = std::chrono::steady_clock;
   auto deadline = ends.empty() ? clock::now() + max_open_read_time
                                : clock::time_point::max();
-  feed_follower feed{kv_, options_, shards_, ends};
+  feed_follower feed{kv_, feed_, shards_, ends};
   while (!feed.is_done() && why_unknown_.empty()
-         && (keys_.empty() || clock::now() < deadline)) {
+         && (changes_.empty() || clock::now() < deadline)) {
     if (was_interrupted())
       throw backup_error{"interrupted"};
     auto batch = feed.next();
     if (batch.code == errc::cursor_lost || batch.code == errc::storage_failed)
       why_unknown_
-        = "the change feed no longer has all changes since the last point";
+        = "the change feed no longer has all changes since the last point, "
+          "or the cluster has returned to an earlier state";
     else
-      for (auto& record : checked(std::move(batch)).records)
+      for (const auto& record : checked(std::move(batch)).records)
         add(record);
   }
   shards_ = feed.shards();
@@ -65,16 +72,7 @@ void changed_keys::read(const std::vector<feed_shard>& ends) {
                      has_reached))
     why_unknown_ = "the change feed does not reach the snapshot";
   if (!why_unknown_.empty())
-    keys_.clear();
-}
-
-std::vector<std::string> changed_keys::take_places(slot_rule slots) {
-  std::vector<std::string> result;
-  result.reserve(keys_.size());
-  for (auto key = keys_.begin(); key != keys_.end(); key = keys_.erase(key))
-    result.push_back(place_of(slot_by_rule(slots, *key), *key));
-  std::sort(result.begin(), result.end());
-  return result;
+    changes_ = key_changes{0};
 }
 
 } // namespace covey::client

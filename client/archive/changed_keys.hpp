@@ -1,11 +1,10 @@
-// The keys that the change feed has named since a point.
+// The keys and elements that the change feed has named since a point.
 
 #pragma once
 
+#include "covey/client/archive/key_changes.hpp"
 #include "covey/client/backup/record_scan.hpp"
 #include "covey/client/feed/feed_shard.hpp"
-
-#include <unordered_set>
 
 namespace covey::client {
 
@@ -13,9 +12,17 @@ namespace covey::client {
 /// because a point reads the values from its snapshot.
 class changed_keys {
 public:
-  /// `cursor` is that of the point. `how` names the keyspace.
-  changed_keys(client& kv, const request_options& how,
-               const std::string& cursor, uint64_t max_bytes);
+  struct options {
+    /// Names the keyspace.
+    request_options how;
+    slot_rule slots = slot_rule::whole_key;
+    uint64_t max_bytes = 0;
+    /// Otherwise every changed key counts as replaced.
+    bool has_patches = false;
+  };
+
+  /// `cursor` is that of the point.
+  changed_keys(client& kv, options given, const std::string& cursor);
 
   /// Reads the feeds up to `ends`, or without any, about up to their present
   /// ends. Throws `backup_error` if the cluster is unavailable.
@@ -25,29 +32,21 @@ public:
   const std::string& why_unknown() const {
     return why_unknown_;
   }
-  size_t size() const {
-    return keys_.size();
-  }
-  /// How many of the keys existed at the point.
-  uint64_t existed() const {
-    return existed_;
-  }
   std::string cursor() const {
     return feed_cursor_text(shards_);
   }
-  /// Removes the keys, and returns their places in order.
-  std::vector<std::string> take_places(slot_rule slots);
+  key_changes& changes() {
+    return changes_;
+  }
 
 private:
-  void add(wire::FeedRecord& x);
+  void add(const wire::FeedRecord& x);
 
   client& kv_;
-  feed_options options_;
+  options given_;
+  feed_options feed_;
   std::vector<feed_shard> shards_;
-  uint64_t max_bytes_;
-  uint64_t bytes_ = 0;
-  std::unordered_set<std::string> keys_;
-  uint64_t existed_ = 0;
+  key_changes changes_;
   std::string why_unknown_;
 };
 

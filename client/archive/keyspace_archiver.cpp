@@ -10,6 +10,20 @@ constexpr uint64_t interval_per_cut_time = 10;
 constexpr uint64_t max_rest_ms = 2000;
 constexpr uint64_t max_point_retry_pause_ms = 8000;
 
+/// The gaps, after the times of the points that may differ from the cluster.
+std::vector<time_gap> unrestorable_times(const point_series& series,
+                                         const backup_manifest& newest) {
+  auto result = gaps_up_to(series, newest);
+  const auto& point = newest.point;
+  if (auto first = std::max(point.doubted_after + 1, series.oldest());
+      first < point.doubted_before)
+    result.insert(
+      result.begin(),
+      {std::max<uint64_t>(series.readable_up_to(first).time_ms, 1) - 1,
+       series.readable_up_to(point.doubted_before).time_ms});
+  return result;
+}
+
 } // namespace
 
 keyspace_archiver::keyspace_archiver(archive_context& context,
@@ -38,29 +52,55 @@ uint64_t keyspace_archiver::take_point_now() {
   return state().point_ms;
 }
 
-void keyspace_archiver::take_point() {
-  auto note = [this](uint64_t complete_ms) {
-    const auto& newest = taker_.newest();
-    // The next scan of a leaderless keyspace may take as long as its interval.
-    if (!newest.keyspaces.empty()
-        && !is_linearizable(newest.keyspaces.front().settings))
-      complete_ms = std::max(
-        complete_ms, newest.time_ms + 2000 * context_.opts.scan_interval_s);
-    std::lock_guard<std::mutex> guard{mutex_};
-    state_
-      = {newest.point.number, newest.time_ms,
-         std::max({state_.complete_ms,
-                   newest.time_ms <= context_.now_ms() + 1 ? newest.time_ms : 0,
-                   complete_ms})};
+void keyspace_archiver::publish_state() {
+  const auto& newest = taker_.newest();
+  auto now_ms = context_.now_ms();
+  auto next = state();
+  next.number = newest.point.number;
+  next.point_ms = newest.time_ms;
+  next.current_ms = taker_.current_ms();
+  next.has_lost_points = taker_.has_lost_points();
+  // A time in the future is that of a wrong clock.
+  auto complete_ms = [now_ms](uint64_t time_ms) {
+    return time_ms <= now_ms + point_grace_ms ? std::min(time_ms, now_ms) : 0;
   };
+  next.complete_ms
+    = std::max(complete_ms(next.complete_ms), complete_ms(next.current_ms));
+  if (!newest.keyspaces.empty()) {
+    const auto& settings = newest.keyspaces.front().settings;
+    // The next scan of a leaderless keyspace may take as long as its interval.
+    if (!is_linearizable(settings))
+      next.complete_ms = newest.time_ms + 2000 * context_.opts.scan_interval_s;
+    auto has_news = gaps_up_to_ + 1 != next.number || gap_before(newest)
+                    || newest.point.run == next.number
+                    || newest.point.doubted_before == next.number;
+    if (settings.ordered() && gaps_up_to_ != next.number && has_news)
+      next.gaps
+        = unrestorable_times({context_.location, settings.name()}, newest);
+    gaps_up_to_ = next.number;
+  }
+  std::lock_guard<std::mutex> guard{mutex_};
+  state_ = std::move(next);
+}
+
+void keyspace_archiver::take_point() {
   taker_.load();
-  note(0);
+  publish_state();
   if (damaged_ != 0 && damaged_ >= taker_.newest().point.origin)
-    taker_.start_new_chain();
+    taker_.checker().start_new_chain();
   auto request = requested_.load();
-  auto start_ms = context_.now_ms();
-  taker_.take(request > served_);
-  note(start_ms);
+  try {
+    taker_.take(request > served_);
+  } catch (const backup_error& error) {
+    if (error.cause != backup_error::kind::conflict)
+      throw;
+    // `covey backup` may have taken the number.
+    taker_.load();
+    if (!taker_.newest().point.is_manual)
+      throw;
+    taker_.take(request > served_);
+  }
+  publish_state();
   damaged_ = 0;
   served_ = request;
 }

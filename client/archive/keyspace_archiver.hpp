@@ -18,6 +18,11 @@ public:
     uint64_t point_ms = 0;
     /// The archive has all writes up to this time that it is meant to have.
     uint64_t complete_ms = 0;
+    /// As in `point_taker`.
+    uint64_t current_ms = 0;
+    bool has_lost_points = false;
+    /// Only of a keyspace that can have tables. The newest first.
+    std::vector<time_gap> gaps{};
   };
 
   /// `is_new` means that earlier points are those of a removed keyspace.
@@ -39,10 +44,13 @@ public:
 private:
   void run();
   void take_point();
+  void publish_state();
 
   archive_context& context_;
   std::string task_;
   point_taker taker_;
+  /// The newest point whose gaps `state_` has.
+  uint64_t gaps_up_to_ = 0;
   std::atomic<bool> is_stopped_{false};
   std::atomic<uint64_t> damaged_{0};
   /// The calls of `take_point_now`, and those that a point has followed.

@@ -1,5 +1,6 @@
 #include "covey/client/archive/keyspace_copy.hpp"
 
+#include "covey/client/archive/patch_reader.hpp"
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/common/interrupt.hpp"
@@ -122,9 +123,9 @@ backup_keyspace keyspace_copy::scan(const backup_chain& base) {
              ? ""
              : partitions[i * partitions.size() / count].after_key() + '\0';
   };
-  std::vector<record_scan::source> ranges;
+  std::vector<task> ranges;
   for (int i = 0; i < count; ++i) {
-    auto& x = ranges.emplace_back(whole_keyspace());
+    auto& x = ranges.emplace_back().range.emplace(whole_keyspace());
     if (is_by_key) {
       x.keys = {boundary(i), boundary(i + 1)};
     } else {
@@ -135,21 +136,60 @@ backup_keyspace keyspace_copy::scan(const backup_chain& base) {
   return copy_all(std::move(ranges), base);
 }
 
-backup_keyspace keyspace_copy::read(std::vector<std::string> places) {
-  auto share = std::max(min_keys_per_thread, places.size() / copy_threads + 1);
-  std::vector<record_scan::source> ranges;
-  for (auto& place : places) {
-    if (ranges.empty() || ranges.back().only.size() == share)
-      ranges.push_back(whole_keyspace());
-    ranges.back().only.push_back(std::move(place));
+backup_keyspace keyspace_copy::read(const key_changes::batch& changes) {
+  // A patch takes a request of its own.
+  constexpr size_t patch_weight = 64;
+  auto weight_of = [](const key_change& x) {
+    return x.is_whole ? 1 : patch_weight;
+  };
+  size_t total = 0;
+  for (const auto& x : changes)
+    total += weight_of(x.second);
+  auto share = std::max(min_keys_per_thread, total / copy_threads + 1);
+  std::vector<task> tasks;
+  auto weight = share;
+  for (const auto& x : changes) {
+    if (weight >= share) {
+      tasks.emplace_back();
+      weight = 0;
+    }
+    weight += weight_of(x.second);
+    auto& range = tasks.back().range;
+    if (!x.second.is_whole)
+      tasks.back().patches.push_back(&x);
+    else
+      (range ? *range : range.emplace(whole_keyspace()))
+        .only.push_back(x.first);
   }
-  return copy_all(std::move(ranges), {});
+  return copy_all(std::move(tasks), {});
 }
 
-std::vector<backup_part> keyspace_copy::copy(record_scan::source range,
-                                             size_t number,
+void keyspace_copy::copy_patches(task& x, const std::string& end,
+                                 part_writer& out) {
+  auto add = [&](const backup_row& row) {
+    if (has_failed_ || was_interrupted())
+      throw backup_error{"interrupted"};
+    out.add(row);
+    bytes_ += row.key.size() + row.record.size();
+    from_.rate.spend(row.key.size() + row.record.size());
+  };
+  for (; !x.patches.empty() && (end.empty() || x.patches.front()->first < end);
+       x.patches.pop_front(), ++keys_)
+    if (const auto& [place, changed] = *x.patches.front();
+        !read_patch(from_.kv, whole_keyspace(), place, changed, add))
+      throw backup_error{"the change feed of keyspace " + from_.how.keyspace
+                           + " does not match its keys",
+                         backup_error::kind::damaged};
+}
+
+std::vector<backup_part> keyspace_copy::copy(task x, size_t number,
                                              const backup_chain& base) {
   part_writer out{to_, number};
+  if (!x.range) {
+    copy_patches(x, {}, out);
+    return out.finish();
+  }
+  auto& range = *x.range;
   if (!is_point_)
     out.open();
   chain_reader before{
@@ -173,6 +213,8 @@ std::vector<backup_part> keyspace_copy::copy(record_scan::source range,
       key_bytes = row.record.size() + (row.begins_key() ? 0 : key_bytes);
       if (key_bytes > largest.first)
         largest = {key_bytes, row.key};
+      if (!x.patches.empty())
+        copy_patches(x, place_of(row.slot, row.key), out);
       changes.add(row);
     }
     bytes_ += bytes;
@@ -186,21 +228,24 @@ std::vector<backup_part> keyspace_copy::copy(record_scan::source range,
                        + pages.error().text};
   checked(pages.error());
   changes.finish();
+  copy_patches(x, {}, out);
   if (std::lock_guard<std::mutex> guard{mutex_}; largest > largest_)
     largest_ = largest;
   return out.finish();
 }
 
-backup_keyspace keyspace_copy::copy_all(std::vector<record_scan::source> ranges,
+backup_keyspace keyspace_copy::copy_all(std::vector<task> ranges,
                                         const backup_chain& base) {
   std::vector<std::vector<backup_part>> files(ranges.size());
+  auto first_number
+    = std::exchange(started_tasks_, started_tasks_ + ranges.size());
   std::atomic<size_t> next{0};
   std::atomic<size_t> finished{0};
   auto work = [&] {
     try {
       for (auto i = next++; i < ranges.size() && !has_failed_;
            i = next++, ++finished)
-        files[i] = copy(std::move(ranges[i]), i, base);
+        files[i] = copy(std::move(ranges[i]), first_number + i, base);
     } catch (const backup_error&) {
       // The first failure stops the other threads, and is the one to report.
       if (!has_failed_.exchange(true))

@@ -38,16 +38,16 @@ std::string live_tables::get(const std::string& key) const {
 }
 
 std::map<std::string, std::string>
-live_tables::first_page(const std::string& prefix) const {
+live_tables::read_pages(const std::string& prefix, bool reads_all) const {
   scan_options what;
   what.request = how_;
   what.prefix = prefix;
   // Reading records does not count against the keyspace's rate quota.
   what.records = true;
-  what.range = key_range{{}, {}, false, 1000};
+  what.range = key_range{{}, {}, false, reads_all ? 0U : 1000U};
   std::map<std::string, std::string> result;
   scanner pages{kv_, what};
-  for (scan_page page; result.empty() && pages.next(page);)
+  for (scan_page page; (reads_all || result.empty()) && pages.next(page);)
     for (const auto& entry : checked(page).entries)
       if (auto record = core::decode_record(entry.record);
           record && !record->siblings.empty())

@@ -17,7 +17,12 @@ public:
   std::string get(const std::string& key) const;
   /// The first keys that have the prefix, with their values. Empty if none has.
   std::map<std::string, std::string>
-  first_page(const std::string& prefix) const;
+  first_page(const std::string& prefix) const {
+    return read_pages(prefix, false);
+  }
+  std::map<std::string, std::string> all_keys(const std::string& prefix) const {
+    return read_pages(prefix, true);
+  }
 
   /// An empty value stands for an absent key.
   struct change {
@@ -40,6 +45,9 @@ public:
   void purge(uint32_t table, const heartbeat& beat) const;
 
 private:
+  std::map<std::string, std::string> read_pages(const std::string& prefix,
+                                                bool reads_all) const;
+
   client& kv_;
   request_options how_;
   size_t in_flight_;

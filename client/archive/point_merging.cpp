@@ -1,5 +1,7 @@
 #include "covey/client/archive/point_merging.hpp"
 
+#include "covey/client/archive/point_chain.hpp"
+#include "covey/client/archive/point_times.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/common/interrupt.hpp"
 
@@ -36,6 +38,19 @@ void write_merged(const point_series& series, const backup_chain& chain,
   });
 }
 
+/// Whether an earlier run has a point that is still to be kept. The clock was
+/// then behind when this point was dated. One in the future is misdated itself.
+bool follows_recent_run(const point_series& series, uint64_t number,
+                        uint64_t time_ms, uint64_t now_ms) {
+  auto oldest = series.oldest();
+  for (auto x = series.readable_up_to(number); x.point.run > oldest;) {
+    x = series.readable_up_to(std::min(x.point.run, x.point.number) - 1);
+    if (x.time_ms > time_ms && x.time_ms <= now_ms + point_grace_ms)
+      return true;
+  }
+  return false;
+}
+
 } // namespace
 
 void merge_point(const point_series& series, uint64_t number) {
@@ -46,7 +61,7 @@ void merge_point(const point_series& series, uint64_t number) {
   auto base = std::max({number - (number % wide == 0 ? wide : points_per_merge),
                         point->point.origin, series.full_up_to(number)});
   if (base + 1 < number)
-    write_merged(series, series.chain(number, base), point_form::merged);
+    write_merged(series, chain_of(series, number, base), point_form::merged);
 }
 
 void renew_full_point(const point_series& series, uint64_t period_ms) {
@@ -58,16 +73,25 @@ void renew_full_point(const point_series& series, uint64_t period_ms) {
   // A new chain does not count, because only this form lets points expire.
   auto full_ms = full != 0 ? series.read(full, point_form::full).time_ms
                            : newest.point.first_ms;
-  if (newest.time_ms > full_ms + period_ms)
-    write_merged(series, series.chain(number), point_form::full);
+  // A wrong clock may have dated it in the future.
+  if (newest.time_ms > full_ms + period_ms
+      || full_ms > newest.time_ms + period_ms)
+    write_merged(series, chain_of(series, number), point_form::full);
 }
 
-void expire_points(const point_series& series, uint64_t time_ms) {
+void expire_points(const point_series& series, uint64_t time_ms,
+                   uint64_t now_ms) {
   // The points of the description have no base.
-  if (series.keyspace().empty())
-    return series.remove_before(series.at(time_ms));
+  if (series.keyspace().empty()) {
+    auto number = choose_point(series, time_ms).number;
+    if (!follows_recent_run(series, number, time_ms, now_ms))
+      series.remove_before(number);
+    return;
+  }
   auto full = series.full_up_to(UINT64_MAX);
-  while (full != 0 && series.read(full, point_form::full).time_ms > time_ms)
+  while (full != 0
+         && (series.read(full, point_form::full).time_ms > time_ms
+             || follows_recent_run(series, full, time_ms, now_ms)))
     full = series.full_up_to(full - 1);
   if (full != 0)
     series.remove_before(full);

@@ -15,6 +15,7 @@ void merge_point(const point_series& series, uint64_t number);
 void renew_full_point(const point_series& series, uint64_t period_ms);
 
 /// Deletes what no restore to `time_ms` or later needs.
-void expire_points(const point_series& series, uint64_t time_ms);
+void expire_points(const point_series& series, uint64_t time_ms,
+                   uint64_t now_ms);
 
 } // namespace covey::client

@@ -100,42 +100,6 @@ uint64_t point_series::full_up_to(uint64_t number) const {
   return later != fulls.begin() ? *std::prev(later) : 0;
 }
 
-uint64_t point_series::at(uint64_t time_ms) const {
-  auto last = newest();
-  if (last == 0 || time_ms == UINT64_MAX)
-    return last;
-  // A lost manifest matters only if it may be the one that is wanted.
-  std::map<uint64_t, backup_error> lost;
-  uint64_t result = 0;
-  auto first = std::max<uint64_t>(oldest(), 1);
-  for (auto end = last + 1; first < end;) {
-    auto middle = first + (end - first) / 2;
-    auto number = middle;
-    while (lost.count(number) != 0)
-      ++number;
-    try {
-      auto found_ms = number < end ? read(number).time_ms : UINT64_MAX;
-      if (found_ms == time_ms)
-        return number;
-      if (found_ms > time_ms)
-        end = middle;
-      else
-        first = (result = number) + 1;
-    } catch (const backup_error& error) {
-      if (!error.is_data_loss())
-        throw;
-      lost.emplace(number, error);
-    }
-  }
-  if (auto i = lost.find(first); i != lost.end())
-    throw backup_error{i->second.what()
-                         + (result == 0 ? ""
-                                        : "; the point before it is of "
-                                            + time_text(read(result).time_ms)),
-                       i->second.cause};
-  return result;
-}
-
 backup_manifest point_series::read(uint64_t number, point_form form) const {
   auto id = id_of(number, form);
   auto result = location_.read(id + ".json", id);
@@ -157,36 +121,32 @@ std::optional<backup_manifest> point_series::find(uint64_t number,
   }
 }
 
-backup_chain point_series::chain(uint64_t number, uint64_t after) const {
-  auto full = after == 0 ? full_up_to(number) : 0;
-  // The original points can stand in for a damaged one.
-  auto merged_form = [this](uint64_t of) -> std::optional<backup_manifest> {
+backup_manifest point_series::readable_up_to(uint64_t number) const {
+  constexpr uint64_t max_attempts = 100;
+  for (auto last = number - std::min(number, max_attempts); number > last;
+       --number)
     try {
-      return read(of, point_form::merged);
+      return read(number);
     } catch (const backup_error& error) {
       if (!error.is_data_loss())
         throw;
-      return std::nullopt;
     }
-  };
-  backup_chain result;
-  while (number > after) {
-    // A merged point has whole keys, so it also fits on any point in its range.
-    auto next = number <= full                   ? read(full, point_form::full)
-                : number % points_per_merge == 0 ? merged_form(number)
-                                                 : std::nullopt;
-    if (!next || next->point.base < after)
-      next = read(number);
-    if (!result.empty() && next->point.number == number
-        && next->time_ms != result.back().point.base_ms)
-      throw backup_error{"'" + store().path_of(next->id)
-                           + ".json' has been replaced, and is not the "
-                             "base of the next point",
-                         backup_error::kind::damaged};
-    number = result.emplace_back(std::move(*next)).point.base;
-  }
-  std::reverse(result.begin(), result.end());
-  return result;
+  return {};
+}
+
+void point_series::check_files(const backup_chain& chain) const {
+  std::map<std::string, std::vector<std::string>> folders;
+  for (const auto& x : chain)
+    for (const auto& part : x.keyspaces.front().parts) {
+      auto [names, is_new] = folders.try_emplace(x.folder);
+      if (is_new)
+        names->second = store().list(x.folder);
+      if (!std::binary_search(names->second.begin(), names->second.end(),
+                              part.file))
+        throw backup_error{"'" + store().path_of(x.folder + '/' + part.file)
+                             + "' is missing",
+                           backup_error::kind::missing};
+    }
 }
 
 void point_series::write(backup_manifest& x, point_form form,
@@ -200,7 +160,7 @@ void point_series::write(backup_manifest& x, point_form form,
   try {
     if (write_files)
       x.keyspaces = {write_files(
-        location_.target(x.folder, stem, x.keyspaces.front().settings))};
+        location_.target(x, x.folder, stem, x.keyspaces.front().settings))};
     may_be_stored = true;
     location_.write(x.id + ".json", x);
   } catch (const backup_error& error) {

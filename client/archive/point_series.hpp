@@ -35,6 +35,9 @@ public:
   const std::string& keyspace() const {
     return keyspace_;
   }
+  backup_location& location() const {
+    return location_;
+  }
   object_store& store() const {
     return location_.store();
   }
@@ -42,8 +45,6 @@ public:
   uint64_t newest() const;
   /// The first point that has not lost its base to expiry.
   uint64_t oldest() const;
-  /// The newest point whose time is not later.
-  uint64_t at(uint64_t time_ms) const;
   /// The newest point up to `number` that has the full form.
   uint64_t full_up_to(uint64_t number) const;
 
@@ -51,9 +52,11 @@ public:
                        point_form form = point_form::original) const;
   /// Nothing if the manifest is missing.
   std::optional<backup_manifest> find(uint64_t number, point_form form) const;
-  /// A short chain that ends with the point. If `after` is one of its bases,
-  /// the chain has only the changes since that point.
-  backup_chain chain(uint64_t number, uint64_t after = 0) const;
+  /// The newest point up to `number` whose manifest can be read. Its number is
+  /// 0 if there is none nearby.
+  backup_manifest readable_up_to(uint64_t number) const;
+  /// Throws unless the chain's files exist.
+  void check_files(const backup_chain& chain) const;
 
   /// Writes the files of the manifest's keyspace, and returns their list.
   using file_writer = std::function<backup_keyspace(const part_target&)>;

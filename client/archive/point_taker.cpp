@@ -1,6 +1,9 @@
 #include "covey/client/archive/point_taker.hpp"
 
-#include "covey/client/archive/changed_keys.hpp"
+#include "covey/client/archive/archive_progress.hpp"
+#include "covey/client/archive/backup_source.hpp"
+#include "covey/client/archive/feed_drain.hpp"
+#include "covey/client/archive/point_chain.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
@@ -17,24 +20,49 @@ namespace {
 constexpr uint64_t archive_feed_retention_s = uint64_t{6} * 3600;
 constexpr uint32_t archive_feed_mb = 256;
 
+using repair = point_checker::repair;
+
 } // namespace
 
+point_taker::point_taker(archive_context& context, const std::string& keyspace)
+  : context_(context), how_(backup_requests(context.opts, keyspace)),
+    series_(context.location, keyspace), checker_(context, how_, series_) {
+  if (context.opts.full)
+    checker_.start_new_chain();
+}
+
 void point_taker::load() {
-  if (is_loaded_)
+  auto was_loaded = std::exchange(is_loaded_, false);
+  if (was_loaded && !checker_.is_chain_check_due()) {
+    is_loaded_ = true;
     return;
-  is_snapshot_unused_ = false;
-  auto number = series_.newest();
-  try {
-    newest_ = number != 0 ? series_.read(number) : backup_manifest{};
-    series_.chain(number);
-  } catch (const backup_error& error) {
-    if (!error.is_data_loss())
-      throw;
-    print_warning("backup",
-                  error.what() + std::string{"; taking a full point"});
-    newest_.point.number = number;
-    needs_full_ = true;
   }
+  auto progress = read_progress(context_.location);
+  auto number = series_.newest();
+  auto found = series_.readable_up_to(number);
+  if (found.point.number != 0)
+    check_owner(context_.location, found, context_.describe(), {});
+  if (number < newest_.point.number
+      || (!has_lost_points_
+          && !lost_points(series_, progress, number).empty())) {
+    has_lost_points_ = true;
+    checker_.report("the newest points are missing",
+                    number == 0 ? repair::new_chain : repair::scan);
+  }
+  has_lost_points_ = has_lost_points_ || found.point.number != number;
+  if (!was_loaded || found.point.number != newest_.point.number
+      || found.time_ms != newest_.time_ms) {
+    is_snapshot_unused_ = false;
+    early_changes_.reset();
+  }
+  if (found.point.number == 0)
+    current_ms_ = 0;
+  else if (found.time_ms != newest_.time_ms)
+    current_ms_ = progress.current_ms(found);
+  newest_ = found;
+  newest_.point.number = number;
+  checker_.check_chain(number);
+  is_loaded_ = true;
 }
 
 void point_taker::turn_feed_on() const {
@@ -67,22 +95,58 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
   backup_manifest result;
   result.cluster = status.cluster();
   result.keyspaces.emplace_back().settings = *ks;
-  result.point.origin = result.point.number = newest_.point.number + 1;
+  result.is_checked = status.has_backup();
+  auto& point = result.point = newest_.point;
+  point.base = point.number++;
+  point.base_ms = newest_.time_ms;
   const auto* old = newest_.find(how_.keyspace);
-  if (needs_full_ || old == nullptr || !has_same_layout(old->settings, *ks))
+  if (checker_.wanted_repair() == repair::new_chain || old == nullptr
+      || !has_same_layout(old->settings, *ks)) {
+    point.origin = point.number;
+    point.base = point.base_ms = 0;
+    point.cursor.clear();
+  } else {
+    result.keyspaces.front().keys = old->keys;
+  }
+  if (!result.is_checked)
     return result;
-  result.keyspaces.front().keys = old->keys;
-  result.point = newest_.point;
-  result.point.base = result.point.number++;
-  result.point.base_ms = newest_.time_ms;
+  const auto& opts = context_.opts;
+  point.cluster_id = status.cluster_id();
+  point.is_manual = !opts.follows;
+  if (opts.follows || point.grace_ms == 0)
+    point.grace_ms = gap_margin_ms
+                     + (is_linearizable(*ks) ? 3000 * opts.interval_s
+                                             : 2000 * opts.scan_interval_s);
+  if (gap_before(newest_))
+    point.last_gap = newest_.point.number;
   return result;
 }
 
 void point_taker::set_time(backup_manifest& next, uint64_t time_ms) const {
-  // A restore searches the points by time.
-  next.time_ms = std::max(time_ms, newest_.time_ms + 1);
-  next.point.first_ms
-    = newest_.point.first_ms != 0 ? newest_.point.first_ms : next.time_ms;
+  auto& point = next.point;
+  point.gap_from_ms = !newest_.is_checked ? 0
+                      : has_lost_points_  ? newest_.time_ms
+                                         : current_ms_ + newest_.point.grace_ms;
+  // A restore searches each run of points by time.
+  auto known_ms = std::max(newest_.time_ms, next.is_checked ? current_ms_ : 0);
+  if (next.is_checked && time_ms + gap_margin_ms < known_ms)
+    point.run = point.number;
+  else
+    time_ms = std::max(time_ms, known_ms + 1);
+  next.time_ms = time_ms;
+  if (point.first_ms == 0)
+    point.first_ms = time_ms;
+}
+
+std::unique_ptr<changed_keys>
+point_taker::changes_after(const backup_manifest& point) const {
+  // Two of these exist while a point is being read.
+  return std::make_unique<changed_keys>(
+    context_.kv,
+    changed_keys::options{how_, slot_rule_of(point.keyspaces.front().settings),
+                          uint64_t{context_.opts.memory_mb} << 19,
+                          point.is_checked},
+    point.point.cursor);
 }
 
 uint64_t point_taker::next_snapshot() const {
@@ -92,110 +156,185 @@ uint64_t point_taker::next_snapshot() const {
 backup_keyspace point_taker::scan(keyspace_copy& copy,
                                   const backup_manifest& next) {
   try {
-    auto result = copy.scan(series_.chain(next.point.base));
-    keys_read_ = result.keys;
+    auto result = copy.scan(chain_of(series_, next.point.base));
+    read_ = {result.keys, copy.bytes_read()};
     return result;
   } catch (const backup_error& error) {
-    needs_full_ = needs_full_ || error.is_data_loss();
+    if (error.is_data_loss())
+      checker_.report(error.what(), repair::new_chain);
     throw;
   }
 }
 
+backup_keyspace point_taker::read_changes(keyspace_copy& copy,
+                                          key_changes& changes,
+                                          std::optional<uint64_t> counted) {
+  auto result = copy.read({});
+  auto unchanged = newest_.keyspaces.front().keys;
+  while (!changes.empty()) {
+    auto batch = changes.take_batch();
+    read_.keys += batch.size();
+    for (const auto& x : batch)
+      unchanged -= x.second.existed ? 1 : 0;
+    auto some = copy.read(batch);
+    result.keys = some.keys;
+    result.parts.insert(result.parts.end(), some.parts.begin(),
+                        some.parts.end());
+  }
+  result.keys += unchanged;
+  read_.bytes = copy.bytes_read();
+  if (counted && *counted - miscounted_keys_ != result.keys)
+    throw backup_error{"the point would have " + std::to_string(result.keys)
+                         + " keys, but the cluster has "
+                         + std::to_string(*counted),
+                       backup_error::kind::damaged};
+  const auto& opts = context_.opts;
+  if (opts.follows
+      && read_.bytes > (opts.interval_s * opts.rate_mb_per_s) << 20)
+    print_warning("backup", "keyspace " + how_.keyspace
+                              + " changes faster than --rate allows, so its "
+                                "points are less frequent. The largest key "
+                                "that was read whole is "
+                              + quoted_key(copy.largest_key().second) + " with "
+                              + show_bytes(copy.largest_key().first));
+  return result;
+}
+
 void point_taker::store(backup_manifest& next,
                         const point_series::file_writer& write_files) {
-  keys_read_ = 0;
-  series_.write(next, point_form::original, write_files);
+  read_ = {};
+  context_.check_location();
+  // Reading the keys may take long.
+  auto write_and_check = [&](const part_target& to) {
+    auto result = write_files(to);
+    if (context_.now_ms() > next.time_ms + gap_margin_ms
+        || next.point.cursor.empty())
+      context_.check_location();
+    return result;
+  };
+  series_.write(next, point_form::original,
+                write_files ? write_and_check : point_series::file_writer{});
   newest_ = next;
-  needs_full_ = false;
+  current_ms_ = next.time_ms;
+  has_lost_points_ = false;
   is_snapshot_unused_ = true;
   const auto& ks = next.keyspaces.front();
+  if (!context_.opts.follows)
+    return;
   if (context_.opts.json)
     print(json_text({{"keyspace", how_.keyspace},
                      {"point", next.point.number},
                      {"time", time_text(next.time_ms)},
                      {"keys", ks.keys},
-                     {"keys_read", keys_read_},
+                     {"keys_read", read_.keys},
+                     {"bytes_read", read_.bytes},
                      {"bytes", ks.bytes()}})
           + '\n');
   else
     print(time_text(next.time_ms) + ' ' + how_.keyspace + ": "
-          + std::to_string(ks.keys) + " keys, " + std::to_string(keys_read_)
+          + std::to_string(ks.keys) + " keys, " + std::to_string(read_.keys)
           + " read, " + show_bytes(ks.bytes()) + " written\n");
 }
 
-void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
-  auto& kv = context_.kv;
-  const auto& opts = context_.opts;
-  const auto before = next.keyspaces.front();
-  if (!before.settings.has_feed())
-    turn_feed_on();
-  // A killed archiver's snapshot would delay splits for minutes.
-  if (!is_snapshot_unused_ && next.point.base != 0)
-    partition_snapshots{kv, how_, before.settings, next_snapshot()}
-      .release_all();
+std::unique_ptr<partition_snapshots> point_taker::pin(backup_manifest& next,
+                                                      changed_keys& changes) {
+  auto result = std::make_unique<partition_snapshots>(
+    context_.kv, how_, next.keyspaces.front().settings,
+    std::exchange(is_snapshot_unused_, false) && context_.opts.follows
+      ? next_snapshot()
+      : 0);
   auto start_ms = context_.now_ms();
-  // Most of the feed is read before the snapshot, which makes writes dearer.
-  changed_keys changes{kv, how_, next.point.cursor,
-                       uint64_t{opts.memory_mb} << 20};
-  changes.read({});
-  if (changes.why_unknown().empty() && changes.size() == 0 && !is_forced) {
-    set_time(next, start_ms);
-    next.point.cursor = changes.cursor();
-    if (start_ms >= newest_.time_ms + idle_point_period_ms
-        || !is_snapshot_unused_)
-      store(next, {});
-    return;
-  }
-  partition_snapshots snapshot{
-    kv, how_, before.settings,
-    std::exchange(is_snapshot_unused_, false) ? next_snapshot() : 0};
-  auto cut_start_ms = context_.now_ms();
-  checked(with_retries([&snapshot] {
-    return snapshot.pin_all();
+  checked(with_retries([&result] {
+    return result->pin_all();
   }));
   // The point has no write that began after its time.
   set_time(next, context_.now_ms() + 1);
-  cuts_ms_ = {std::max(context_.now_ms(), cut_start_ms) - cut_start_ms,
-              cuts_ms_[0], cuts_ms_[1]};
+  cuts_ms_ = {std::max(context_.now_ms(), start_ms) - start_ms, cuts_ms_[0],
+              cuts_ms_[1]};
   std::vector<feed_shard> ends;
   checked(with_retries([&] {
-    return snapshot.locate(ends);
+    return result->locate(ends);
   }));
   next.point.cursor = feed_cursor_text(ends);
   changes.read(ends);
-  if (next.point.base != 0 && !changes.why_unknown().empty())
+  return result;
+}
+
+void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
+  const auto settings = next.keyspaces.front().settings;
+  if (!settings.has_feed())
+    turn_feed_on();
+  // A killed archiver's snapshot would delay splits for minutes.
+  if (!is_snapshot_unused_ && next.point.base != 0 && context_.opts.follows)
+    partition_snapshots{context_.kv, how_, settings, next_snapshot()}
+      .release_all();
+  auto start_ms = context_.now_ms();
+  // Most of the feed is read before the snapshot, which makes writes dearer.
+  auto changes = std::move(early_changes_);
+  if (!changes || next.point.base == 0)
+    changes = changes_after(next);
+  changes->read({});
+  if (changes->why_unknown().empty() && changes->changes().empty()
+      && !is_forced) {
+    set_time(next, start_ms);
+    next.point.cursor = changes->cursor();
+    if (start_ms < newest_.time_ms + idle_point_period_ms && is_snapshot_unused_
+        && !gap_before(next) && next.point.run == newest_.point.run)
+      current_ms_ = std::max(current_ms_, start_ms);
+    else
+      store(next, {});
+    return;
+  }
+  auto snapshot = pin(next, *changes);
+  auto counted = snapshot->keys();
+  if (next.point.base != 0 && !changes->why_unknown().empty())
     print_warning("backup", "reading all of keyspace " + how_.keyspace
-                              + ", because " + changes.why_unknown());
+                              + ", because " + changes->why_unknown());
+  auto scans = !changes->why_unknown().empty()
+               || checker_.wanted_repair() != repair::none;
+  if (scans)
+    checker_.note_scan(next);
+  feed_drain drain{changes_after(next)};
   store(next, [&](const part_target& to) {
     keyspace_copy copy{
-      {kv, how_, before.settings, &snapshot, context_.rate}, to, true};
-    if (!changes.why_unknown().empty())
-      return scan(copy, next);
-    keys_read_ = changes.size();
-    auto result = copy.read(changes.take_places(slot_rule_of(before.settings)));
-    snapshot.release_all();
-    result.keys += before.keys - changes.existed();
-    if (result.bytes() > (opts.interval_s * opts.rate_mb_per_s) << 20)
-      print_warning(
-        "backup",
-        "keyspace " + how_.keyspace
-          + " changes faster than --rate allows, so its points are "
-            "less frequent. Each changed key is read whole, and the largest is "
-          + quoted_key(copy.largest_key().second) + " with "
-          + show_bytes(copy.largest_key().first));
-    return result;
+      {context_.kv, how_, settings, snapshot.get(), context_.rate}, to, true};
+    try {
+      return scans ? scan(copy, next)
+                   : read_changes(copy, changes->changes(), counted);
+    } catch (const backup_error& error) {
+      if (!scans && error.is_data_loss())
+        checker_.report(error.what(), repair::scan);
+      throw;
+    }
   });
+  if (auto found = next.keyspaces.front().keys; scans && counted) {
+    miscounted_keys_ = *counted - found;
+    if (miscounted_keys_ != 0)
+      context_.problems.note("the check of keyspace " + how_.keyspace,
+                             "a scan has found " + std::to_string(found)
+                               + " keys, but the partitions count "
+                               + std::to_string(*counted));
+  }
+  early_changes_ = drain.finish();
+  checker_.note_point(newest_, std::move(snapshot));
 }
 
 void point_taker::take(bool is_forced) {
   is_loaded_ = false;
-  auto next = next_point(context_.describe());
+  auto status = context_.describe();
+  auto next = next_point(status);
   const auto settings = next.keyspaces.front().settings;
-  if (is_linearizable(settings))
-    take_linearizable(next, is_forced);
-  else if (is_forced || next.point.base == 0
-           || context_.now_ms()
-                >= newest_.time_ms + 1000 * context_.opts.scan_interval_s)
+  auto now_ms = context_.now_ms();
+  if (is_linearizable(settings)) {
+    auto is_wanted = checker_.prepare(next);
+    // A comparison may have asked for a new chain.
+    if (checker_.wanted_repair() == repair::new_chain)
+      next = next_point(status);
+    take_linearizable(next, is_forced || is_wanted);
+  } else if (is_forced || next.point.base == 0
+             || checker_.wanted_repair() != repair::none
+             || now_ms >= newest_.time_ms + 1000 * context_.opts.scan_interval_s
+             || now_ms + point_grace_ms < newest_.time_ms) {
     store(next, [&](const part_target& to) {
       keyspace_copy copy{
         {context_.kv, how_, settings, nullptr, context_.rate}, to, true};
@@ -203,6 +342,8 @@ void point_taker::take(bool is_forced) {
       set_time(next, context_.now_ms());
       return result;
     });
+    checker_.note_point(newest_, nullptr);
+  }
   is_loaded_ = true;
 }
 

@@ -2,32 +2,38 @@
 
 #pragma once
 
-#include "covey/client/archive/archive_context.hpp"
-#include "covey/client/archive/point_series.hpp"
+#include "covey/client/archive/changed_keys.hpp"
+#include "covey/client/archive/point_checker.hpp"
 
 namespace covey::client {
 
 /// One thread uses it. All lasting state is in the archive.
 class point_taker {
 public:
-  point_taker(archive_context& context, const std::string& keyspace)
-    : context_(context), how_(backup_requests(context.opts, keyspace)),
-      series_(context.location, keyspace) {}
+  point_taker(archive_context& context, const std::string& keyspace);
 
-  /// Call it before each `take`. It reads the newest point at the start and
-  /// after a failure, so an unreachable store keeps all work from the cluster.
+  /// Call it before each `take`. It reads the newest point at the start, after
+  /// a failure and for each check of the chain, so an unreachable store keeps
+  /// all work from the cluster.
   void load();
   /// Adds a point if keys have changed, one is due, or it `is_forced`. Throws
   /// `backup_error`.
   void take(bool is_forced);
-  /// The next point will depend on no earlier one.
-  void start_new_chain() {
-    needs_full_ = true;
+  point_checker& checker() {
+    return checker_;
   }
 
   /// Its number is 0 before the first point.
   const backup_manifest& newest() const {
     return newest_;
+  }
+  /// The latest time at which that point was known to have all writes.
+  uint64_t current_ms() const {
+    return current_ms_;
+  }
+  /// Points after the newest one are missing, and no new one is stored yet.
+  bool has_lost_points() const {
+    return has_lost_points_;
   }
   /// The shortest of the last few times that pinning took, during which writes
   /// may wait.
@@ -36,26 +42,46 @@ public:
   }
 
 private:
+  /// What a point has read from the cluster.
+  struct reading {
+    uint64_t keys = 0;
+    uint64_t bytes = 0;
+  };
+
   void turn_feed_on() const;
   backup_manifest next_point(const wire::StatusReply& status) const;
   void set_time(backup_manifest& next, uint64_t time_ms) const;
+  std::unique_ptr<changed_keys>
+  changes_after(const backup_manifest& point) const;
   void take_linearizable(backup_manifest& next, bool is_forced);
+  /// Sets the point's time and cursor, and reads the feed up to that.
+  std::unique_ptr<partition_snapshots> pin(backup_manifest& next,
+                                           changed_keys& changes);
   /// The ID of the snapshot that follows `newest_`.
   uint64_t next_snapshot() const;
   backup_keyspace scan(keyspace_copy& copy, const backup_manifest& next);
+  backup_keyspace read_changes(keyspace_copy& copy, key_changes& changes,
+                               std::optional<uint64_t> counted);
   void store(backup_manifest& next,
              const point_series::file_writer& write_files);
 
   archive_context& context_;
   request_options how_;
   point_series series_;
+  point_checker checker_;
   backup_manifest newest_;
+  uint64_t current_ms_ = 0;
+  bool has_lost_points_ = false;
+  /// If set, it has some of the changes since `newest_`.
+  std::unique_ptr<changed_keys> early_changes_;
   /// False after a failure, which may have left a point.
   bool is_loaded_ = false;
   /// No process has used `next_snapshot` yet.
   bool is_snapshot_unused_ = false;
-  bool needs_full_ = context_.opts.full;
-  uint64_t keys_read_ = 0;
+  /// The partitions' count minus the keys that the last scan found. It is not 0
+  /// for a while after a forced recovery.
+  uint64_t miscounted_keys_ = 0;
+  reading read_;
   std::array<uint64_t, 3> cuts_ms_{};
 };
 

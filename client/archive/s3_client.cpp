@@ -7,7 +7,6 @@
 #include "covey/messages/network/digest.hpp"
 
 #include <curl/curl.h>
-#include <filesystem>
 #include <pugixml.hpp>
 
 namespace covey::client {
@@ -104,18 +103,15 @@ std::string uri_escaped(std::string_view text, std::string_view kept) {
   return result;
 }
 
-s3_client::s3_client(s3_options options) : options_(std::move(options)) {
+s3_client::s3_client(s3_options options)
+  : options_(std::move(options)),
+    credentials_(options_.credentials_file, options_.region) {
   curl_global_init(CURL_GLOBAL_DEFAULT);
-  auto key = read_s3_credentials(options_.credentials_file);
-  if (std::error_code ignored;
-      std::filesystem::is_fifo(options_.credentials_file, ignored))
-    piped_key_ = key;
+  credentials_.get();
 }
 
-s3_response s3_client::attempt(void* curl, const s3_request& request) const {
-  // The file is read for each request, so that keys can be rotated.
-  auto key
-    = piped_key_ ? *piped_key_ : read_s3_credentials(options_.credentials_file);
+s3_response s3_client::attempt(void* curl, const s3_request& request) {
+  auto key = credentials_.get();
   auto lines = request.headers;
   if (!key.token.empty())
     lines.push_back("x-amz-security-token: " + key.token);
@@ -181,6 +177,15 @@ s3_response s3_client::attempt(void* curl, const s3_request& request) const {
 
 s3_response s3_client::send(s3_request request) {
   add_digests(request);
+  if (std::string_view method = options_.server_encryption;
+      request.upload != nullptr && !method.empty()) {
+    auto is_kms = method != "AES256";
+    request.headers.push_back(std::string{"x-amz-server-side-encryption: "}
+                              + (is_kms ? "aws:kms" : "AES256"));
+    if (is_kms && method != "aws:kms")
+      request.headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: "
+                                + options_.server_encryption);
+  }
   std::unique_lock<std::mutex> guard{mutex_};
   if (idle_.empty())
     idle_.emplace_back(curl_easy_init(), curl_easy_cleanup);
@@ -189,6 +194,8 @@ s3_response s3_client::send(s3_request request) {
   guard.unlock();
   retry_schedule retries{std::chrono::seconds{has_responded_ ? 60 : 5}};
   auto result = attempt(curl.get(), request);
+  if (result.code == "ExpiredToken" && credentials_.discard())
+    result = attempt(curl.get(), request);
   while (result.is_transient && retries.pause())
     result = attempt(curl.get(), request);
   has_responded_ = !result.is_transient;

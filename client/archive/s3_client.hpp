@@ -51,11 +51,10 @@ public:
 private:
   using handle = std::unique_ptr<void, void (*)(void*)>;
 
-  s3_response attempt(void* curl, const s3_request& request) const;
+  s3_response attempt(void* curl, const s3_request& request);
 
   s3_options options_;
-  /// Set if the credentials file can be read only once.
-  std::optional<s3_credentials> piped_key_;
+  credential_source credentials_;
   /// Until then the endpoint may be wrong, so errors are retried only briefly.
   std::atomic<bool> has_responded_{false};
   std::mutex mutex_;

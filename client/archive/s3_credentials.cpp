@@ -1,72 +1,107 @@
 #include "covey/client/archive/s3_credentials.hpp"
 
 #include "covey/client/backup/backup_error.hpp"
-#include "covey/client/description/description.hpp"
-#include "covey/client/description/secret_files.hpp"
-#include "covey/core/base/parsing.hpp"
-#include "covey/core/base/text.hpp"
+#include "covey/client/common/wall_clock.hpp"
 
-#include <cstdlib>
-#include <cstring>
+#include <algorithm>
+#include <filesystem>
 
 namespace covey::client {
 
 namespace {
 
-s3_credentials parse_credentials(std::string_view text,
-                                 const std::string& profile) {
-  s3_credentials result;
-  if (text.rfind("\xef\xbb\xbf", 0) == 0)
-    text.remove_prefix(3);
-  for (auto is_wanted = true; !text.empty();) {
-    auto line = core::take_until(text, "\r\n");
-    auto name = ini::trimmed(core::take_until(line, '='));
-    if (name.rfind('[', 0) == 0)
-      is_wanted = ini::trimmed(name.substr(1, name.find(']') - 1)) == profile;
-    name = core::lower(
-      name.rfind("export ", 0) == 0 ? ini::trimmed(name.substr(7)) : name);
-    auto value = ini::trimmed(line.substr(0, line.find(" #")));
-    if (value.size() > 1 && value.find_first_of("\"'") == 0)
-      value = value.substr(1, value.size() - 2);
-    for (auto [known, field] : {std::pair{"aws_access_key_id", &result.id},
-                                {"aws_secret_access_key", &result.secret},
-                                {"aws_session_token", &result.token}})
-      if (is_wanted && name == known)
-        *field = value;
-  }
-  return result;
-}
+constexpr uint64_t max_key_use_ms = 3'600'000;
+constexpr uint64_t key_renewal_retry_ms = 10'000;
 
 } // namespace
 
-std::string environment_value(const char* name) {
-  const auto* value = std::getenv(name);
-  return ini::trimmed(value != nullptr ? std::string_view{value}.substr(
-                        0, std::strcspn(value, "\r\n"))
-                                       : "");
+s3_credentials
+credential_source::temporary(const std::function<s3_credentials()>& fetch) {
+  auto now_ms = wall_clock_ms();
+  if (now_ms < renew_at_ms_)
+    return temporary_;
+  try {
+    temporary_ = fetch();
+    auto left_ms
+      = temporary_.expires_at_ms - std::min(temporary_.expires_at_ms, now_ms);
+    renew_at_ms_ = now_ms + std::min(left_ms / 2, max_key_use_ms);
+  } catch (const backup_error&) {
+    if (temporary_.id.empty() || temporary_.expires_at_ms <= now_ms)
+      throw;
+    renew_at_ms_
+      = std::min(now_ms + key_renewal_retry_ms, temporary_.expires_at_ms);
+  }
+  return temporary_;
 }
 
-s3_credentials read_s3_credentials(std::string file) {
-  s3_credentials result{environment_value("AWS_ACCESS_KEY_ID"),
-                        environment_value("AWS_SECRET_ACCESS_KEY"),
-                        environment_value("AWS_SESSION_TOKEN")};
-  std::string error = "S3 needs an access key; set AWS_ACCESS_KEY_ID and "
-                      "AWS_SECRET_ACCESS_KEY, or use --s3-credentials-file";
-  if (file.empty() && result.id.empty())
-    file = environment_value("AWS_SHARED_CREDENTIALS_FILE");
-  if (!file.empty()) {
-    auto profile = environment_value("AWS_PROFILE");
-    profile = profile.empty() ? "default" : profile;
-    error = "'" + file
-            + "' must be UTF-8 text with aws_access_key_id and "
-              "aws_secret_access_key, under ["
-            + profile + "] if it has profiles";
-    result
-      = parse_credentials(read_secret_file(file, error).value_or(""), profile);
+s3_credentials credential_source::from_settings(aws_settings settings,
+                                                const std::string& advice) {
+  web_identity identity{settings["role_arn"],
+                        settings["web_identity_token_file"],
+                        settings["role_session_name"]};
+  if (!identity.role.empty() && !identity.token_file.empty())
+    return temporary([&] {
+      return assume_role(identity, region_);
+    });
+  s3_credentials result{settings["aws_access_key_id"],
+                        settings["aws_secret_access_key"],
+                        settings["aws_session_token"]};
+  // The profile's own key is not that of its role.
+  if ((!identity.role.empty() && (file_.empty() || result.id.empty()))
+      || (!settings["sso_account_id"].empty() && result.id.empty()
+          && settings["credential_process"].empty()))
+    throw backup_error{
+      "profile " + aws_profile_name()
+      + " needs a login that covey cannot do; use another profile that has "
+        "'credential_process = aws configure export-credentials --profile "
+      + aws_profile_name() + "'"};
+  if (!result.id.empty() && !result.secret.empty())
+    return result;
+  if (const auto& command = settings["credential_process"]; !command.empty())
+    return temporary([&command] {
+      return run_credential_process(command);
+    });
+  throw backup_error{advice};
+}
+
+s3_credentials credential_source::get() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  if (!file_.empty()) {
+    auto settings = piped_ ? *piped_ : read_aws_file(file_);
+    if (std::error_code ignored; std::filesystem::is_fifo(file_, ignored))
+      piped_ = settings;
+    return from_settings(std::move(settings),
+                         "'" + file_
+                           + "' must be UTF-8 text with aws_access_key_id and "
+                             "aws_secret_access_key, under ["
+                           + aws_profile_name() + "] if it has profiles");
   }
-  if (result.id.empty() || result.secret.empty())
-    throw backup_error{error};
-  return result;
+  aws_settings settings;
+  auto add = [&settings](const char* name, const char* variable) {
+    return !(settings[name] = environment_value(variable)).empty();
+  };
+  if (add("aws_access_key_id", "AWS_ACCESS_KEY_ID")) {
+    add("aws_secret_access_key", "AWS_SECRET_ACCESS_KEY");
+    add("aws_session_token", "AWS_SESSION_TOKEN");
+  } else if (add("web_identity_token_file", "AWS_WEB_IDENTITY_TOKEN_FILE")
+             && add("role_arn", "AWS_ROLE_ARN")) {
+    add("role_session_name", "AWS_ROLE_SESSION_NAME");
+  } else {
+    settings = read_aws_profile();
+  }
+  return from_settings(
+    std::move(settings),
+    "S3 needs an access key; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+    "add them to profile "
+      + aws_profile_name()
+      + " of ~/.aws/credentials or $AWS_SHARED_CREDENTIALS_FILE, or use "
+        "--s3-credentials-file");
+}
+
+bool credential_source::discard() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  renew_at_ms_ = 0;
+  return !temporary_.id.empty();
 }
 
 } // namespace covey::client

@@ -1,15 +1,13 @@
 #include "covey/client/archive/s3_store.hpp"
 
 #include "covey/client/archive/s3_client.hpp"
-#include "covey/client/archive/s3_credentials.hpp"
+#include "covey/client/archive/temporary_file.hpp"
 #include "covey/core/base/parsing.hpp"
 
-#include <cerrno>
 #include <cstring>
 #include <pugixml.hpp>
 #include <random>
 #include <set>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -20,9 +18,9 @@ public:
   s3_store(const std::string& location, const s3_options& options)
     : object_store(location), service_(options) {
     auto rest = std::string_view{location}.substr(std::strlen("s3://"));
-    std::string bucket{core::take_until(rest, '/')};
+    bucket_ = core::take_until(rest, '/');
     prefix_ = rest.empty() ? "" : std::string{rest} + '/';
-    bucket_path_ = options.is_virtual_host ? "" : '/' + uri_escaped(bucket);
+    bucket_path_ = options.is_virtual_host ? "" : '/' + uri_escaped(bucket_);
   }
 
   std::string read(const std::string& name, uint64_t offset,
@@ -57,6 +55,7 @@ public:
       auto is_valid
         = bool{xml.load_buffer(response.body.data(), response.body.size())};
       auto page = xml.child("ListBucketResult");
+      check_bucket(page.child_value("Name"));
       for (auto [group, field] :
            {std::pair{"Contents", "Key"}, {"CommonPrefixes", "Prefix"}})
         for (auto entry : page.children(group)) {
@@ -101,18 +100,11 @@ public:
   }
 
   file_ptr create(const std::string&) override {
-    auto path = spool_folder() + "/covey-upload-XXXXXX";
-    file_ptr result;
-    if (auto descriptor = ::mkstemp(path.data()); descriptor >= 0) {
-      ::unlink(path.c_str());
-      result.reset(::fdopen(descriptor, "w+b"));
-    }
-    check_spool(result.get());
-    return result;
+    return create_temporary_file();
   }
 
   void commit(const std::string& name, std::FILE* file) override {
-    check_spool(file);
+    flush_temporary_file(file);
     check(service_.send({"PUT", target_of(name), {}, file}), "write", name);
   }
 
@@ -140,16 +132,12 @@ public:
   }
 
 private:
-  static std::string spool_folder() {
-    auto result = environment_value("TMPDIR");
-    return result.empty() ? "/tmp" : result;
-  }
-
-  static void check_spool(std::FILE* file) {
-    if (file == nullptr || std::fflush(file) != 0 || std::ferror(file) != 0)
-      throw backup_error{"cannot write a temporary file in " + spool_folder()
-                         + ": " + std::strerror(errno)
-                         + "; set TMPDIR to a directory with free space"};
+  /// With --s3-virtual-host, the location's bucket is in no request.
+  void check_bucket(const std::string& listed) const {
+    if (bucket_path_.empty() && !listed.empty() && listed != bucket_)
+      throw backup_error{"--s3-endpoint is that of bucket " + listed
+                           + ", not of " + bucket_,
+                         backup_error::kind::usage};
   }
 
   std::string target_of(const std::string& name) const {
@@ -166,6 +154,7 @@ private:
   }
 
   s3_client service_;
+  std::string bucket_;
   std::string bucket_path_;
   std::string prefix_;
 };
@@ -181,6 +170,13 @@ std::unique_ptr<object_store> open_bucket(std::string location,
                              {"AWS_DEFAULT_REGION", &chosen.region}})
     if (value->empty())
       *value = environment_value(name);
+  if (chosen.endpoint.empty() || chosen.region.empty()) {
+    auto profile = read_aws_profile();
+    for (auto [name, value] : {std::pair{"endpoint_url", &chosen.endpoint},
+                               {"region", &chosen.region}})
+      if (value->empty())
+        *value = profile[name];
+  }
   if (chosen.region.empty())
     chosen.region = "us-east-1";
   for (auto* text : {&location, &chosen.endpoint})

@@ -1,5 +1,7 @@
 #include "covey/client/archive/saved_table.hpp"
 
+#include "covey/client/archive/point_chain.hpp"
+#include "covey/client/archive/point_times.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/core/dynamodb/api/backups/restored_table.hpp"
@@ -84,7 +86,8 @@ std::string folder_of_table_backup(const std::string& keyspace,
 
 std::optional<saved_table> find_saved_table(backup_location& location,
                                             const std::string& keyspace,
-                                            const ddb::restore_source& source) {
+                                            const ddb::restore_source& source,
+                                            bool is_final) {
   saved_table result{location.store(), {}, keyspace, source.table_id};
   if (source.is_copy) {
     auto folder = folder_of_table_backup(keyspace, source.backup);
@@ -95,13 +98,26 @@ std::optional<saved_table> find_saved_table(backup_location& location,
     return result;
   }
   point_series series{location, keyspace};
-  for (auto number = series.at(source.time_ms); number != 0; --number) {
-    result.chain = series.chain(number);
-    auto point_ms = result.time_ms = result.chain.back().time_ms;
-    for (const auto& table : result.all_tables())
-      if (table.schema.id == source.table_id)
-        return result;
-
+  auto has_table = [&](uint64_t number) {
+    result.chain = restorable_chain(series, number);
+    result.time_ms = result.chain.back().time_ms;
+    auto all = result.all_tables();
+    return std::any_of(all.begin(), all.end(), [&source](const auto& table) {
+      return table.schema.id == source.table_id;
+    });
+  };
+  auto [number, gap, loss] = choose_point(series, source.time_ms);
+  // The deletion has waited for a point, whatever time the archiver gave that.
+  for (auto newest = is_final ? series.newest() : 0;
+       number < newest && has_table(number + 1);)
+    ++number;
+  if ((!gap.empty() && !is_final) || !loss.empty()
+      || !doubt_about(series, number).empty())
+    return std::nullopt;
+  for (; number != 0; --number) {
+    if (has_table(number))
+      return result;
+    auto point_ms = result.time_ms;
     result.chain.clear();
     if (point_ms < source.table_created_ms)
       return result;
@@ -138,11 +154,13 @@ bool write_table_backup(backup_location& location, const std::string& keyspace,
   manifest.id = folder_of_table_backup(keyspace, backup.id);
   manifest.only = keyspace;
   manifest.point = {};
+  manifest.is_checked = false;
+  manifest.min_format = 0;
   auto& ks = manifest.keyspaces.front();
   beat();
   location.store().remove_all(manifest.id);
-  part_writer out{
-    location.target(manifest.id, network::generate_password(), ks.settings)};
+  part_writer out{location.target(manifest, manifest.id,
+                                  network::generate_password(), ks.settings)};
   from.for_each_item([&](const backup_row& row, const std::string& value) {
     count(row, value);
     out.add(row);

@@ -30,10 +30,12 @@ struct saved_table {
 };
 
 /// The table in a backup of its own, or in the newest point up to the time.
-/// Nothing if the location does not have that.
+/// Nothing if the location does not have that, or the time is in a gap. With
+/// `is_final`, the table has been deleted, and its last point is wanted.
 std::optional<saved_table> find_saved_table(backup_location& location,
                                             const std::string& keyspace,
-                                            const ddb::restore_source& source);
+                                            const ddb::restore_source& source,
+                                            bool is_final = false);
 
 std::string folder_of_table_backup(const std::string& keyspace,
                                    const std::string& id);

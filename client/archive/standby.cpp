@@ -2,6 +2,7 @@
 
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/archive_context.hpp"
+#include "covey/client/archive/backup_choice.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/archive/standby_keyspace.hpp"
 #include "covey/client/common/interrupt.hpp"
@@ -24,7 +25,7 @@ constexpr uint64_t max_standby_poll_ms = 30'000;
 struct followed_points {
   standby_keyspace keyspace;
   bool is_claimed = false;
-  /// Of the applied point.
+  /// The applied point has all writes up to this time.
   uint64_t time_ms = 0;
   /// Gives the new time, or 0 after an error.
   std::future<uint64_t> running{};
@@ -41,12 +42,15 @@ public:
 private:
   /// Reads the newest description and the cluster's status.
   void refresh();
+  void read_description();
+  /// Throws if the standby has the data of another location.
+  void check_source();
   bool is_superseded() const;
   /// Takes over the archive's keyspaces, or returns an exit code.
   int claim_keyspaces();
   void drop_removed_keyspaces();
   /// Calls `f` for all keyspaces at once, and throws the first error.
-  void in_parallel(
+  void for_all_keyspaces(
     const std::function<void(const std::string&, followed_points&)>& f);
   /// Starts a thread for each idle keyspace, so that a long reload delays no
   /// other. Returns the time up to which the standby is complete.
@@ -59,20 +63,27 @@ private:
   /// Only with the keyspaces to follow.
   backup_manifest description_;
   wire::StatusReply status_;
+  standby_poll poll_;
   problem_list problems_{"restore"};
   std::map<std::string, followed_points> keyspaces_;
 };
 
-void standby::refresh() {
+void standby::read_description() {
   using kind = backup_error::kind;
-  point_series descriptions{location_, {}};
-  auto number = descriptions.newest();
-  if (number == 0)
+  // A follower needs no settings of the cluster.
+  auto next = newest_description(location_, opts_,
+                                 !opts_.promotes || opts_.choice.is_data_only
+                                   || opts_.choice.skips_damage);
+  if (next.point.number == 0)
     throw backup_error{"'" + location_.store().path_of()
                          + "' has no points; run 'covey backup --follow' "
                            "against the primary cluster first",
                        kind::usage};
-  description_ = descriptions.read(number);
+  if (poll_.cluster_id != 0 && poll_.cluster_id != next.point.cluster_id)
+    throw backup_error{"'" + location_.store().path_of()
+                       + "' now has the points of another cluster"};
+  poll_.cluster_id = next.point.cluster_id;
+  description_ = std::move(next);
   const auto& added = description_.point.new_keyspaces;
   for (auto& ks : std::exchange(description_.keyspaces, {}))
     if (const auto& name = ks.settings.name();
@@ -83,15 +94,47 @@ void standby::refresh() {
   if (description_.keyspaces.empty())
     throw backup_error{"the archive has no keyspace " + opts_.request.keyspace,
                        kind::usage};
+}
+
+void standby::refresh() {
+  using kind = backup_error::kind;
+  poll_.progress = read_progress(location_);
+  if (poll_.progress.description == 0
+      || poll_.progress.description != description_.point.number
+      || poll_.progress.cluster_id != poll_.cluster_id
+      || !description_.point.new_keyspaces.empty())
+    read_description();
   status_ = checked_reply(kv_.describe(opts_.request));
   note_cluster_clock(status_);
-  if (status_.cluster_id() == description_.point.cluster_id)
+  poll_.has_marks = status_.has_backup();
+  if (poll_.cluster_id != 0 && status_.cluster_id() == poll_.cluster_id)
     throw backup_error{"this is the cluster that writes the archive; give a "
                        "node of the standby with --node",
                        kind::usage};
   if (!status_.has_cluster_id())
     throw backup_error{"a standby needs release 0.5.0; upgrade its nodes",
                        kind::usage};
+}
+
+void standby::check_source() {
+  auto is_followed = false;
+  auto has_note = false;
+  for (const auto& here : status_.keyspaces()) {
+    if (opts_.keyspace_given && here.name() != opts_.request.keyspace)
+      continue;
+    if (poll_.has_marks) {
+      check_standby_source(opts_, kv_, here, poll_.cluster_id);
+    } else if (here.standby() > 1 && (here.standby() & promotion_flag) == 0) {
+      is_followed = true;
+      has_note = has_note || has_standby_note(location_.store(), here);
+    }
+  }
+  if (is_followed && !has_note && opts_.promotes)
+    throw backup_error{"the standby has not followed '"
+                         + location_.store().path_of()
+                         + "'; check the location, or discard the standby's "
+                           "data with 'covey keyspace alter NAME --standby 1'",
+                       backup_error::kind::usage};
 }
 
 bool standby::is_superseded() const {
@@ -106,7 +149,7 @@ bool standby::is_superseded() const {
                      });
 }
 
-void standby::in_parallel(
+void standby::for_all_keyspaces(
   const std::function<void(const std::string&, followed_points&)>& f) {
   std::vector<std::future<void>> threads;
   threads.reserve(keyspaces_.size());
@@ -117,6 +160,9 @@ void standby::in_parallel(
 }
 
 void standby::drop_removed_keyspaces() {
+  // Without a description, the points do not tell which keyspaces are gone.
+  if (description_.time_ms == 0)
+    return;
   for (auto i = keyspaces_.begin(); i != keyspaces_.end();) {
     const auto* saved = description_.find(i->first);
     const auto* here = find_keyspace(status_, i->first);
@@ -174,9 +220,9 @@ int standby::claim_keyspaces() {
         here == nullptr});
   }
   if (!wanted.empty())
-    in_parallel([this](const std::string& name, followed_points& x) {
+    for_all_keyspaces([this](const std::string& name, followed_points& x) {
       if (!x.is_claimed)
-        x.keyspace.claim(description_.find(name)->settings);
+        x.keyspace.claim(description_.find(name)->settings, poll_.has_marks);
       x.is_claimed = true;
     });
   return exits::done;
@@ -189,17 +235,18 @@ uint64_t standby::apply_points() {
     if (x.running.valid()
         && x.running.wait_for(std::chrono::seconds{0})
              == std::future_status::ready)
-      x.time_ms = std::max(x.time_ms, x.running.get());
+      if (auto time_ms = x.running.get(); time_ms != 0)
+        x.time_ms = time_ms;
     if (!x.running.valid() && x.is_claimed)
-      x.running
-        = std::async(std::launch::async,
-                     [this, task = "keyspace " + name, &keyspace = x.keyspace] {
-                       uint64_t time_ms = 0;
-                       problems_.attempt(task, [&] {
-                         time_ms = keyspace.catch_up();
-                       });
-                       return time_ms;
-                     });
+      x.running = std::async(std::launch::async,
+                             [this, task = "keyspace " + name,
+                              &keyspace = x.keyspace, poll = poll_] {
+                               uint64_t time_ms = 0;
+                               problems_.attempt(task, [&] {
+                                 time_ms = keyspace.catch_up(poll);
+                               });
+                               return time_ms;
+                             });
     if (const auto* ks = description_.find(name);
         ks != nullptr && is_linearizable(ks->settings))
       result = std::min(result, x.time_ms);
@@ -229,6 +276,7 @@ int standby::follow() {
       "the cluster is being promoted; if that was "
       "interrupted, repeat --promote, or set --standby 1 to follow anew",
       backup_error::kind::usage};
+  check_source();
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
   if (description_.description.secrets.empty() && description_.only.empty())
@@ -247,7 +295,7 @@ int standby::follow() {
       if ((has_ended = is_superseded()))
         return;
       drop_removed_keyspaces();
-      if (claim_keyspaces() != exits::done)
+      if (description_.time_ms != 0 && claim_keyspaces() != exits::done)
         throw backup_error{"a new keyspace of the primary cannot be followed"};
     });
     if (has_ended) {
@@ -286,8 +334,9 @@ int standby::promote() {
     throw backup_error{"the cluster is not a standby; it is promoted already, "
                        "or has not run --follow",
                        backup_error::kind::usage};
-  auto uses_description
-    = !opts_.is_data_only && !opts_.keyspace_given && description_.only.empty();
+  check_source();
+  auto uses_description = !opts_.choice.is_data_only && !opts_.keyspace_given
+                          && !description_.description.text.empty();
   description_restore settings{opts_, kv_, description_rules_of(opts_)};
   if (auto error
       = uses_description ? settings.open(description_.description) : "";
@@ -298,8 +347,8 @@ int standby::promote() {
     return uses_description ? settings.finish(false, true) : exits::done;
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
-  in_parallel([](const std::string&, followed_points& x) {
-    x.time_ms = x.keyspace.catch_up();
+  for_all_keyspaces([this](const std::string&, followed_points& x) {
+    x.time_ms = x.keyspace.catch_up(poll_);
   });
   if (was_interrupted())
     throw backup_error{"interrupted; the cluster is still a standby"};
@@ -310,13 +359,14 @@ int standby::promote() {
     return code;
   if (!opts_.keyspace_given)
     announce_points(opts_, kv_, {});
-  in_parallel([](const std::string&, followed_points& x) {
+  for_all_keyspaces([](const std::string&, followed_points& x) {
     x.keyspace.promote();
   });
   for (const auto& [name, x] : keyspaces_)
-    print((opts_.json
-             ? json_text({{"keyspace", name}, {"time", time_text(x.time_ms)}})
-             : name + ": promoted as of " + time_text(x.time_ms))
+    print((opts_.json ? json_text({{"keyspace", name},
+                                   {"time", time_text(x.keyspace.point_ms())},
+                                   {"current", time_text(x.time_ms)}})
+                      : name + ": promoted as of " + time_text(x.time_ms))
           + '\n');
   if (!opts_.keyspace_given)
     warn_of_gaps();

@@ -1,12 +1,13 @@
 #include "covey/client/archive/standby_keyspace.hpp"
 
-#include "covey/client/archive/keyspace_copy.hpp"
-#include "covey/client/archive/progress_line.hpp"
-#include "covey/client/backup/chain_reader.hpp"
+#include "covey/client/archive/point_chain.hpp"
+#include "covey/client/archive/point_loader.hpp"
+#include "covey/client/archive/point_times.hpp"
+#include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/retries.hpp"
+#include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"
-#include "covey/client/import/record_loader.hpp"
-#include "covey/core/base/parsing.hpp"
 
 namespace covey::client {
 
@@ -15,7 +16,40 @@ namespace {
 /// The other polls only look for the next number, which may have expired.
 constexpr uint32_t polls_per_listing = 12;
 
+restore_note standby_note(object_store& store, const std::string& keyspace,
+                          uint32_t token) {
+  return {store, "standbys/" + keyspace + '-' + std::to_string(token)};
+}
+
+/// An operator sets 1 to discard the keyspace's data.
+bool is_follower_token(uint32_t token) {
+  return token > 1;
+}
+
 } // namespace
+
+void check_standby_source(const restore_arguments& opts, client& kv,
+                          const wire::KeyspaceStatus& here,
+                          uint64_t cluster_id) {
+  if (!is_follower_token(here.standby()) || cluster_id == 0)
+    return;
+  standby_marks marks{kv, with_long_timeout(backup_requests(opts, here.name())),
+                      is_linearizable(here)};
+  if (auto x = marks.read().position;
+      x && x->cluster_id != 0 && x->cluster_id != cluster_id)
+    throw backup_error{
+      "keyspace " + here.name()
+        + " is the standby of another cluster than the one in '"
+        + opts.location.directory
+        + "'; check the location, or discard the standby's data with 'covey "
+          "keyspace alter "
+        + here.name() + " --standby 1'",
+      backup_error::kind::usage};
+}
+
+bool has_standby_note(object_store& store, const wire::KeyspaceStatus& here) {
+  return !standby_note(store, here.name(), here.standby()).read().empty();
+}
 
 standby_keyspace::standby_keyspace(const restore_arguments& opts, client& kv,
                                    backup_location& location,
@@ -23,43 +57,109 @@ standby_keyspace::standby_keyspace(const restore_arguments& opts, client& kv,
                                    uint32_t token)
   : opts_(opts), kv_(kv),
     how_(with_long_timeout(backup_requests(opts, here.name()))),
-    series_(location, here.name()), settings_(here) {
+    series_(location, here.name()), settings_(here),
+    marks_(kv, how_, is_linearizable(here)), has_data_(here.standby() != 0) {
   how_.standby = token;
 }
 
-void standby_keyspace::claim(const wire::KeyspaceStatus& saved) {
+void standby_keyspace::claim(const wire::KeyspaceStatus& saved,
+                             bool has_marks) {
+  has_marks_ = has_marks;
   auto old = note_of(settings_.standby());
-  auto load_position = [&] {
-    auto line = old.read();
-    std::string_view rest = line;
-    number_ = core::to_number<uint64_t>(core::take_word(rest)).value_or(0);
-    time_ms_ = core::to_number<uint64_t>(core::take_word(rest)).value_or(0);
-    return core::take_word(rest) == "whole";
-  };
-  load_position();
-  save_position();
+  auto is_marked = has_marks && marks_.read().position;
+  // These marks are from before the keyspace last had clients.
+  if (is_marked && !is_follower_token(settings_.standby()))
+    marks_.write(std::nullopt, settings_.standby());
+  if (!has_marks) {
+    position_ = parse_position(old.read());
+    position_.is_partial = true;
+    save_position();
+  }
   auto request = request_with(token());
   // This saves the promotion one change for each keyspace.
   if (opts_.promotes && saved.has_feed())
     *request.mutable_feed() = saved.feed();
   send(request);
+  if (is_marked || !is_follower_token(settings_.standby()))
+    return;
   // The earlier follower may have gone on until now.
-  is_partial_ = !load_position();
-  save_position();
-  old.remove();
+  position_ = parse_position(old.read());
+  is_from_note_ = position_.number != 0;
+  if (has_marks && is_from_note_)
+    read_position({true, 0, {}});
+  else if (!has_marks)
+    save_position();
+  if (!has_marks || position_.number != 0)
+    old.remove();
 }
 
-void standby_keyspace::save_position() const {
+void standby_keyspace::save_position() {
+  if (has_marks_)
+    return marks_.write(position_, token());
+  is_from_note_ = true;
   try {
-    note_of(token()).write(std::to_string(number_) + ' '
-                           + std::to_string(time_ms_)
-                           + (is_partial_ ? " partial" : " whole"));
+    note_of(token()).write(to_text(position_));
   } catch (const backup_error&) {
     // A full bucket or a read-only key must not prevent a promotion.
     if (!opts_.promotes)
       throw;
     note_of(token()).remove();
   }
+}
+
+bool standby_keyspace::has_keys_of_point(std::optional<uint64_t> keys) const {
+  if (!keys || applied_.time_ms != position_.time_ms
+      || applied_.time_ms <= uncounted_until_ms_)
+    return true;
+  auto wanted = applied_.keyspaces.front().keys;
+  if (*keys != wanted)
+    print_warning("restore",
+                  "keyspace " + how_.keyspace + " has " + std::to_string(*keys)
+                    + " keys, but its point has " + std::to_string(wanted));
+  return *keys == wanted;
+}
+
+bool standby_keyspace::lacks_leaderless_keys() const {
+  // The nodes' count lags, so a follower would load some points for ever.
+  if (!opts_.promotes)
+    return false;
+  const auto& usage = settings_.usage();
+  auto margin = usage.estimated() ? usage.keys() / 20 : 0;
+  if (usage.keys() + margin >= position_.lasting_keys)
+    return false;
+  print_warning("restore",
+                "keyspace " + how_.keyspace
+                  + " counts fewer keys than its point has; loading it anew");
+  return true;
+}
+
+void standby_keyspace::read_position(const standby_poll& poll) {
+  has_marks_ = has_marks_ || poll.has_marks;
+  if (!has_marks_)
+    return;
+  auto stored = marks_.read();
+  if (!stored.position && is_from_note_) {
+    // Some collections may have been replaced, so that no patch fits.
+    position_.number = position_.is_partial ? 0 : position_.number;
+    position_.cluster_id = poll.cluster_id;
+    uncounted_until_ms_ = wall_clock_ms();
+    save_position();
+    note_of(token()).remove();
+    stored.position = position_;
+  }
+  is_from_note_ = false;
+  auto next = stored.position.value_or(standby_position{});
+  if (next.number < position_.number && !position_.is_partial)
+    print_warning("restore", "keyspace " + how_.keyspace
+                               + " has lost points that it had applied; "
+                                 "applying them again");
+  position_ = next;
+  position_.cluster_id = poll.cluster_id;
+  if (!position_.is_partial && applied_.time_ms != position_.time_ms)
+    applied_ = series_.readable_up_to(position_.number);
+  if (!position_.is_partial
+      && (!has_keys_of_point(stored.keys) || lacks_leaderless_keys()))
+    position_ = {0, 0, true, poll.cluster_id};
 }
 
 void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
@@ -77,8 +177,7 @@ void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
 }
 
 restore_note standby_keyspace::note_of(uint32_t token) const {
-  return {series_.store(),
-          "standbys/" + how_.keyspace + '-' + std::to_string(token)};
+  return standby_note(series_.store(), how_.keyspace, token);
 }
 
 wire::KeyspaceRequest standby_keyspace::request_with(uint32_t token) const {
@@ -92,12 +191,14 @@ wire::KeyspaceRequest standby_keyspace::request_with(uint32_t token) const {
 backup_chain
 standby_keyspace::changes_up_to(const backup_manifest& newest) const {
   // The other policies merge a restored key instead of replacing it.
-  if (!is_linearizable(settings_) || number_ < newest.point.origin
-      || number_ >= newest.point.number)
+  if (!is_linearizable(settings_) || position_.number < newest.point.origin
+      || position_.number >= newest.point.number)
     return {};
   try {
-    auto result = series_.chain(newest.point.number, number_);
-    return result.front().point.base_ms == time_ms_ ? result : backup_chain{};
+    auto result
+      = restorable_chain(series_, newest.point.number, position_.number);
+    return result.front().point.base_ms == position_.time_ms ? result
+                                                             : backup_chain{};
   } catch (const backup_error& error) {
     if (!error.is_data_loss())
       throw;
@@ -105,89 +206,132 @@ standby_keyspace::changes_up_to(const backup_manifest& newest) const {
   }
 }
 
-void standby_keyspace::apply(const backup_chain& chain) const {
-  chain_reader rows{
-    series_.store(), chain, {how_.keyspace, {}, chain.front().point.base != 0}};
-  record_loader to{kv_, how_,
-                   is_linearizable(settings_) ? import_mode::insert
-                                              : import_mode::restore,
-                   opts_.in_flight};
-  progress_line progress;
-  for (backup_row row; !was_interrupted() && to.counts().failures() == 0
-                       && rows.next_or_throw(row);) {
-    to.add(std::exchange(row, {}));
-    if (progress.is_due())
-      progress.show(how_.keyspace + ": "
-                    + std::to_string(to.counts().acknowledged)
-                    + " keys applied");
-  }
-  to.finish();
-  if (was_interrupted() || to.counts().failures() != 0)
-    throw backup_error{"some keys of keyspace " + how_.keyspace
-                       + " were not applied"};
-}
-
-void standby_keyspace::advance() {
-  if (polls_++ % polls_per_listing != 0 && !is_partial_
-      && !series_.find(number_ + 1, point_form::original))
-    return;
-  auto number = series_.newest();
-  if (number == 0)
-    throw backup_error{"keyspace " + how_.keyspace + " has no point yet"};
-  auto newest = series_.read(number);
-  if (number == number_ && newest.time_ms == time_ms_ && !is_partial_)
-    return;
-  auto chain = changes_up_to(newest);
-  auto reloads = chain.empty();
-  if (reloads)
-    chain = series_.chain(number);
+bool standby_keyspace::apply(const backup_chain& chain) {
+  point_loader loader{kv_, how_, opts_.in_flight, series_, has_marks_};
   // The standby keeps its point unless the next one can be read to its end.
-  if (number_ != 0 || settings_.standby() != 0) {
-    chain_reader rows{series_.store(), chain, {how_.keyspace}};
-    for (backup_row row; rows.next_or_throw(row);)
-      if (was_interrupted())
-        throw backup_error{"interrupted"};
-  }
-  number_ = reloads ? 0 : number_;
-  is_partial_ = true;
+  if (std::exchange(has_data_, true))
+    loader.check(chain);
+  auto reloads = chain.front().point.base == 0;
+  position_.number = reloads ? 0 : position_.number;
+  position_.is_partial = true;
   save_position();
   if (reloads) {
     auto request = request_with(token());
     request.set_empty(true);
     send(request);
+    uncounted_until_ms_ = 0;
+    // Emptying has removed the marks of the partitions.
+    if (has_marks_ && !marks_.read().position)
+      save_position();
   }
-  apply(chain);
-  number_ = number;
-  time_ms_ = newest.time_ms;
-  is_partial_ = false;
+  loader.load(chain, is_linearizable(settings_));
+  if (loader.has_refused_patches()) {
+    // A patch would not fit on such a key, so an interruption needs a reload.
+    if (has_marks_) {
+      position_.number = 0;
+      save_position();
+    }
+    loader.replace_refused_keys(chain.back().point.number);
+  }
+  position_.lasting_keys = loader.lasting_keys();
+  applied_ = chain.back();
+  auto before = std::exchange(position_.time_ms, applied_.time_ms);
+  // A second object, because `marks_` must notice marks that have changed.
+  if (has_marks_
+      && !has_keys_of_point(
+        standby_marks{kv_, how_, is_linearizable(settings_)}.read().keys)) {
+    position_.time_ms = before;
+    return false;
+  }
+  position_.number = applied_.point.number;
+  position_.is_partial = false;
   save_position();
+  return true;
+}
+
+bool standby_keyspace::may_have_new_point(const archive_progress& progress) {
+  auto poll = polls_++;
+  auto known = progress.keyspaces.find(how_.keyspace);
+  // The note of progress lacks the points of `covey backup`.
+  if (known != progress.keyspaces.end() && poll % polls_per_listing != 0)
+    return known->second.number > position_.number;
+  auto period = known != progress.keyspaces.end() ? 10 * polls_per_listing
+                                                  : polls_per_listing;
+  return poll % period == 0
+         || series_.find(position_.number + 1, point_form::original)
+         || (known != progress.keyspaces.end()
+             && known->second.number != position_.number);
+}
+
+void standby_keyspace::advance(const standby_poll& poll) {
+  read_position(poll);
+  if (!may_have_new_point(poll.progress) && !position_.is_partial)
+    return;
+  auto number = series_.newest();
+  if (auto loss = lost_points(series_, poll.progress, number); !loss.empty()) {
+    if (!position_.is_partial
+        && position_.number == poll.progress.keyspaces.at(how_.keyspace).number)
+      return;
+    throw backup_error{loss, backup_error::kind::missing};
+  }
+  if (number == 0)
+    throw backup_error{"keyspace " + how_.keyspace + " has no point yet"};
+  auto newest = series_.read(number);
+  if (newest.is_checked && newest.point.cluster_id != poll.cluster_id)
+    throw backup_error{newest.id + " is a point of another cluster"};
+  if (number == position_.number && newest.time_ms == position_.time_ms
+      && !position_.is_partial)
+    return;
+  auto chain = changes_up_to(newest);
+  if (chain.empty() && newest.time_ms < position_.time_ms
+      && position_.number != 0 && newest.point.run <= position_.number)
+    throw backup_error{
+      "keyspace " + how_.keyspace + " has a point of "
+        + time_text(position_.time_ms) + ", but the location ends at "
+        + time_text(newest.time_ms)
+        + "; check the location, or discard the standby's data with 'covey "
+          "keyspace alter "
+        + how_.keyspace + " --standby 1'",
+      backup_error::kind::usage};
+  if (!chain.empty() && !apply(chain)) {
+    print_warning("restore", "keyspace " + how_.keyspace
+                               + " differs from its point; loading it anew");
+    chain.clear();
+  }
+  if (chain.empty() && !apply(restorable_chain(series_, number)))
+    throw backup_error{"keyspace " + how_.keyspace
+                       + " differs from the point that it has loaded"};
   if (!opts_.promotes)
-    print((opts_.json ? json_text({{"keyspace", how_.keyspace},
-                                   {"point", number},
-                                   {"time", time_text(time_ms_)}})
-                      : time_text(time_ms_) + ' ' + how_.keyspace + ": applied")
+    print((opts_.json
+             ? json_text({{"keyspace", how_.keyspace},
+                          {"point", number},
+                          {"time", time_text(newest.time_ms)}})
+             : time_text(newest.time_ms) + ' ' + how_.keyspace + ": applied")
           + '\n');
 }
 
-uint64_t standby_keyspace::catch_up() {
+uint64_t standby_keyspace::catch_up(const standby_poll& poll) {
   try {
-    advance();
+    advance(poll);
   } catch (const backup_error& error) {
     polls_ = 0;
-    if (!error.is_data_loss() || is_partial_ || !opts_.promotes)
+    if (!error.is_data_loss() || position_.is_partial || !opts_.promotes)
       throw;
     if (!opts_.choice.skips_damage)
       throw backup_error{error.what()
                          + ("; --skip-damaged keeps the standby's point of "
-                            + time_text(time_ms_))};
+                            + time_text(position_.time_ms))};
     print_warning("restore", error.what());
   }
-  return time_ms_;
+  return applied_.point.number != 0 && applied_.time_ms == position_.time_ms
+           ? poll.progress.current_ms(applied_)
+           : position_.time_ms;
 }
 
 void standby_keyspace::promote() const {
   send(request_with(0));
-  note_of(token()).remove();
+  if (!has_marks_)
+    note_of(token()).remove();
 }
 
 void standby_keyspace::remove() const {
@@ -195,7 +339,8 @@ void standby_keyspace::remove() const {
   request.set_empty(true);
   request.set_remove(true);
   send(request);
-  note_of(token()).remove();
+  if (!has_marks_)
+    note_of(token()).remove();
 }
 
 } // namespace covey::client

@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include "covey/client/archive/archive_progress.hpp"
 #include "covey/client/archive/point_series.hpp"
+#include "covey/client/archive/standby_marks.hpp"
 #include "covey/client/backup/restore_note.hpp"
 
 namespace covey::client {
@@ -15,6 +17,16 @@ inline uint32_t new_standby_token(const restore_arguments& opts, client& kv) {
          | promotion_flag >> (opts.promotes ? 0 : 1);
 }
 
+/// What the follower knows at one poll.
+struct standby_poll {
+  /// The standby has finished the upgrade to 0.6.0, so it stores its position.
+  /// Until then, a note in the location does.
+  bool has_marks = false;
+  /// Of the primary.
+  uint64_t cluster_id = 0;
+  archive_progress progress;
+};
+
 /// The keyspace's option `standby` is a random token, and the cluster accepts
 /// only writes that carry it. Failures throw `backup_error`.
 class standby_keyspace {
@@ -25,12 +37,16 @@ public:
 
   /// Takes the keyspace over with a new token. No write of an earlier follower
   /// is applied after that. `saved` has the primary's settings.
-  void claim(const wire::KeyspaceStatus& saved);
+  void claim(const wire::KeyspaceStatus& saved, bool has_marks);
   uint32_t token() const {
     return how_.standby;
   }
-  /// Applies the newest point, and returns its time. Repeat it after a failure.
-  uint64_t catch_up();
+  /// Applies the newest point, and returns the time up to which that has all
+  /// writes. Repeat it after a failure.
+  uint64_t catch_up(const standby_poll& poll);
+  uint64_t point_ms() const {
+    return position_.time_ms;
+  }
   /// Admits clients.
   void promote() const;
   void remove() const;
@@ -38,24 +54,46 @@ public:
 private:
   restore_note note_of(uint32_t token) const;
   wire::KeyspaceRequest request_with(uint32_t token) const;
+  void send(const wire::KeyspaceRequest& request) const;
+  /// Takes the position from the standby, and checks its number of keys.
+  void read_position(const standby_poll& poll);
+  void save_position();
+  bool may_have_new_point(const archive_progress& progress);
   /// The changes since the applied point. Empty if the archive lacks them.
   backup_chain changes_up_to(const backup_manifest& newest) const;
-  void send(const wire::KeyspaceRequest& request) const;
-  void save_position() const;
-  void advance();
-  void apply(const backup_chain& chain) const;
+  /// Returns false if the result is not the chain's point.
+  bool apply(const backup_chain& chain);
+  /// Whether the standby's number of keys is that of `applied_`.
+  bool has_keys_of_point(std::optional<uint64_t> keys) const;
+  /// A node that has lost data still gets the mark from its peers.
+  bool lacks_leaderless_keys() const;
+  void advance(const standby_poll& poll);
 
   const restore_arguments& opts_;
   client& kv_;
   request_options how_;
   point_series series_;
   wire::KeyspaceStatus settings_;
-  /// Of the last point that was applied completely; 0: none.
-  uint64_t number_ = 0;
-  uint64_t time_ms_ = 0;
-  /// Some keys may be those of later points.
-  bool is_partial_ = true;
+  standby_marks marks_;
+  bool has_marks_ = false;
+  standby_position position_;
+  /// The position is still that of a note.
+  bool is_from_note_ = false;
+  /// Before its upgrade was finished, the standby has deleted expired keys. It
+  /// may therefore have fewer keys than the points up to this time.
+  uint64_t uncounted_until_ms_ = 0;
+  /// The point of `position_`, once it has been read.
+  backup_manifest applied_;
+  /// The keyspace may have data that is worth keeping.
+  bool has_data_;
   uint32_t polls_ = 0;
 };
+
+/// Throws unless the standby keyspace `here` follows this cluster, or none yet.
+void check_standby_source(const restore_arguments& opts, client& kv,
+                          const wire::KeyspaceStatus& here,
+                          uint64_t cluster_id);
+/// Whether the location has a note of the keyspace's follower.
+bool has_standby_note(object_store& store, const wire::KeyspaceStatus& here);
 
 } // namespace covey::client

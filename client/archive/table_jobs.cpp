@@ -134,6 +134,18 @@ std::string table_jobs::run_backup_job(const std::string& value,
   return encode(backup);
 }
 
+bool table_jobs::is_final_state(const ddb::restore_source& source) const {
+  for (const auto& [key, value] :
+       tables_.all_keys(ddb::backup_key(source.table))) {
+    auto backup = ddb::decode_backup_record(value);
+    if (backup.state == ddb::backup_record::kind::system
+        && backup.table.schema.id == source.table_id
+        && backup.data_ms <= source.time_ms)
+      return true;
+  }
+  return false;
+}
+
 void table_jobs::run_restore_job(const std::string& subject,
                                  const std::string& value,
                                  const heartbeat& beat) const {
@@ -142,8 +154,8 @@ void table_jobs::run_restore_job(const std::string& subject,
     return tables_.purge(ddb::table_of_key(subject), beat);
   if (!table.restored.is_in_progress)
     return;
-  if (auto from
-      = find_saved_table(context_.location, keyspace_, table.restored)) {
+  if (auto from = find_saved_table(context_.location, keyspace_, table.restored,
+                                   is_final_state(table.restored))) {
     tables_.fill(table, *from, beat);
     return;
   }
@@ -151,11 +163,10 @@ void table_jobs::run_restore_job(const std::string& subject,
   tables_.purge(table.schema.id, beat);
   tables_.change_if(
     {{subject, value, {}}, {ddb::name_key(table.name), subject, {}}});
-  print_warning(
-    "backup",
-    "table " + table.name
-      + " is dropped, because its source is not in this location; "
-        "for an earlier location, use 'covey restore LOCATION --table'");
+  print_warning("backup", "table " + table.name
+                            + " is dropped, because its source is not in this "
+                              "location, or cannot be restored; "
+                              "use 'covey restore LOCATION --table'");
 }
 
 void table_jobs::run(const std::string& subject, std::string claim) const {

@@ -41,6 +41,8 @@ private:
   /// Returns the subject's new value.
   std::string run_backup_job(const std::string& value,
                              const heartbeat& beat) const;
+  /// Whether the source is a deleted table as of its deletion.
+  bool is_final_state(const ddb::restore_source& source) const;
   void run_restore_job(const std::string& subject, const std::string& value,
                        const heartbeat& beat) const;
 

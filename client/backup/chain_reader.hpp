@@ -2,7 +2,8 @@
 
 #pragma once
 
-#include "covey/client/backup/manifest.hpp"
+#include "covey/client/backup/row_source.hpp"
+#include "covey/core/values/patch_merger.hpp"
 
 #include <deque>
 
@@ -16,7 +17,8 @@ public:
     std::string keyspace;
     /// Only the files that overlap these places are read.
     core::key_span places{};
-    /// Also returns the rows without a record, for a chain of increments.
+    /// For a chain of increments: also returns the rows without a record, and
+    /// the patches of collections that the chain does not have whole.
     bool keeps_deletions = false;
     /// Reads all valid rows, and `damage` lists the rest.
     bool skips_damage = false;
@@ -25,6 +27,8 @@ public:
   /// A backup of `chain` that does not have the keyspace tells nothing of it.
   chain_reader(object_store& store, const backup_chain& chain,
                selection wanted);
+  chain_reader(const chain_reader&) = delete;
+  chain_reader& operator=(const chain_reader&) = delete;
 
   /// False at the end, and at damage unless that is skipped.
   bool next(backup_row& row);
@@ -34,38 +38,41 @@ public:
   const std::vector<std::string>& damage() const {
     return damage_;
   }
-  uint64_t damaged_blocks() const {
-    return damaged_blocks_;
-  }
+  uint64_t damaged_blocks() const;
 
 private:
-  struct source {
-    std::string folder;
-    /// The unread files, the last one first.
-    std::vector<backup_part> files;
-    uint64_t bytes = 0;
-    std::optional<row_reader> reader{};
-    backup_row head{};
-  };
-
-  bool read_head(source& x);
-  /// Reads the next row of a source that is not in the heap, and adds it.
-  void advance(size_t index);
+  bool is_stopped() const {
+    return !damage_.empty() && !wanted_.skips_damage;
+  }
   bool comes_later(size_t x, size_t y) const;
+  /// Call it after a source that is not in the heap has tried to advance.
+  void requeue(size_t index, bool has_head);
+  /// The source has a row of the current key.
+  bool has_key(size_t index) const;
+  /// Returns that row.
+  backup_row take_row(size_t index);
+  void skip_key(size_t index);
+  /// Makes the next key the current one. False at the end.
+  bool begin_key();
+  void begin_patches();
+  /// Both are false once the current key has no further row.
+  bool next_stored_row(backup_row& row);
+  bool next_patched_row(backup_row& row);
 
-  object_store& store_;
   selection wanted_;
   /// The oldest backup first.
-  std::deque<source> sources_;
-  uint64_t total_bytes_ = 1;
-  /// The indexes of the sources that have a head.
+  std::deque<row_source> sources_;
+  /// The indexes of the sources whose heads follow the current key.
   std::vector<size_t> heap_;
-  /// The last row that was chosen, without its record.
-  backup_row last_;
-  /// The earlier sources have only outdated parts of the key of `last_`.
-  size_t first_current_ = 0;
+  /// Those whose heads have the current key, the newest first.
+  std::vector<size_t> current_;
+  /// The current key. If it has patches, this has the newest one's record and
+  /// the number of the next part.
+  backup_row key_;
+  std::optional<core::patch_merger> merger_;
+  /// The first part of a patched collection, while the row before it is used.
+  std::optional<backup_row> waiting_;
   std::vector<std::string> damage_;
-  uint64_t damaged_blocks_ = 0;
 };
 
 } // namespace covey::client

@@ -23,7 +23,9 @@ constexpr uint32_t typed_manifest_format = 2;
 constexpr uint32_t ordered_manifest_format = 3;
 /// With any number of files, whose ranges are listed.
 constexpr uint32_t ranged_manifest_format = 4;
-constexpr uint32_t newest_manifest_format = ranged_manifest_format;
+/// Of points that are compressed, and can have patches.
+constexpr uint32_t checked_manifest_format = 5;
+constexpr uint32_t newest_manifest_format = checked_manifest_format;
 
 core::key_span places_of_part(size_t index) {
   auto first = static_cast<uint32_t>(index) * slots_of_part;
@@ -55,6 +57,51 @@ void for_each_point_field(Point& x, F f) {
   f("cursor", x.cursor);
   f("cluster_id", x.cluster_id);
   f("new_keyspaces", x.new_keyspaces);
+}
+
+template <class Point, class F>
+void for_each_checked_field(Point& x, F f) {
+  for_each_point_field(x, f);
+  f("run", x.run);
+  f("grace_ms", x.grace_ms);
+  f("gap_from_ms", x.gap_from_ms);
+  f("last_gap", x.last_gap);
+  f("compared_ms", x.compared_ms);
+  f("compared", x.compared);
+  f("comparing_ms", x.comparing_ms);
+  f("comparing", x.comparing);
+  f("comparing_from", x.comparing_from);
+  f("doubted_after", x.doubted_after);
+  f("doubted_before", x.doubted_before);
+  f("manual", x.is_manual);
+  f("location_id", x.location_id);
+  f("secondary", x.is_secondary);
+}
+
+ordered_json point_json(const backup_manifest& x) {
+  ordered_json result;
+  auto point = x.point;
+  point.comparing_from = core::base64_encode(point.comparing_from);
+  auto add = [&](const char* name, const auto& value) {
+    if (!x.is_checked || value != std::decay_t<decltype(value)>{})
+      result[name] = value;
+  };
+  if (x.is_checked)
+    for_each_checked_field(point, add);
+  else
+    for_each_point_field(point, add);
+  return result;
+}
+
+backup_point point_of(const nlohmann::json& x) {
+  backup_point result;
+  for_each_checked_field(result, [&x](const char* name, auto& value) {
+    if (x.contains(name))
+      x.at(name).get_to(value);
+  });
+  result.comparing_from
+    = core::base64_decode(result.comparing_from).value_or("");
+  return result;
 }
 
 backup_part part_of(const nlohmann::json& x, size_t index, bool has_ranges) {
@@ -184,7 +231,7 @@ void check_integrity(const nlohmann::json& manifest) {
   auto rest = manifest;
   for (const auto* name :
        {"format", "id", "base", "cluster", "only", "keyspaces", "description",
-        "secrets", "time_ms", "point"})
+        "secrets", "time_ms", "point", "cluster_id"})
     rest.erase(name);
   if (!rest.empty())
     throw std::invalid_argument{"unknown field "
@@ -217,6 +264,8 @@ uint64_t backup_keyspace::bytes() const {
 }
 
 uint32_t backup_manifest::format() const {
+  if (is_checked)
+    return checked_manifest_format;
   return point.number == 0
              && std::all_of(keyspaces.begin(), keyspaces.end(), has_fixed_parts)
            ? std::max(min_format, format_of_settings())
@@ -246,10 +295,9 @@ std::string to_json(const backup_manifest& x) {
     result["only"] = x.only;
   result["time_ms"] = x.time_ms;
   if (x.point.number != 0)
-    for_each_point_field(x.point,
-                         [&result](const char* name, const auto& value) {
-                           result["point"][name] = value;
-                         });
+    result["point"] = point_json(x);
+  else if (x.point.cluster_id != 0)
+    result["cluster_id"] = x.point.cluster_id;
   result["keyspaces"] = std::move(keyspaces);
   if (!x.description.text.empty())
     result["description"] = x.description.text;
@@ -257,7 +305,9 @@ std::string to_json(const backup_manifest& x) {
     result["secrets"] = x.description.secrets;
   auto checksum = checksum_of(nlohmann::json::parse(json_text(result)));
   result["checksum"] = checksum;
-  return json_text(result, 2) + '\n';
+  // A keyspace has thousands of points a day.
+  auto is_compact = x.point.grace_ms != 0;
+  return json_text(result, is_compact ? -1 : 2) + '\n';
 }
 
 backup_manifest parse_manifest(const std::string& text,
@@ -276,10 +326,10 @@ backup_manifest parse_manifest(const std::string& text,
       result.only = x.value("only", "");
       result.description = {x.value("description", ""), x.value("secrets", "")};
       result.time_ms = x.value("time_ms", uint64_t{0});
+      result.is_checked = result.min_format >= checked_manifest_format;
+      result.point.cluster_id = x.value("cluster_id", uint64_t{0});
       if (x.contains("point"))
-        for_each_point_field(result.point, [&x](const char* name, auto& value) {
-          x.at("point").at(name).get_to(value);
-        });
+        result.point = point_of(x.at("point"));
       for (const auto& ks : x.at("keyspaces"))
         result.keyspaces.push_back(
           keyspace_of(ks, result.min_format >= ranged_manifest_format));

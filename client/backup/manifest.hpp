@@ -9,6 +9,7 @@
 #include "covey/messages/client.pb.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -55,9 +56,38 @@ struct backup_point {
   uint64_t first_ms = 0;
   /// Where the change feed continues this point.
   std::string cursor{};
-  // Only in the series of the description.
-  /// As in wire::BackupRecord.
+  /// As in wire::BackupRecord. Before format 5, only the description has it. A
+  /// backup that is not a point can have it too.
   uint64_t cluster_id = 0;
+  // Since format 5.
+  /// The number of the first point since the clock last went back, or 0.
+  uint64_t run = 0;
+  /// A point stands for this long after it was last known to be current.
+  uint64_t grace_ms = 0;
+  /// The point before stands for the times up to this one, or 0 if there is
+  /// none. The later ones before `time_ms` are a gap.
+  uint64_t gap_from_ms = 0;
+  /// The newest earlier point that ends a gap, or 0.
+  uint64_t last_gap = 0;
+  /// When the last finished comparison with the cluster began, and the point
+  /// of that time.
+  uint64_t compared_ms = 0;
+  uint64_t compared = 0;
+  /// The same of the comparison in progress, and the place where it continues.
+  uint64_t comparing_ms = 0;
+  uint64_t comparing = 0;
+  std::string comparing_from{};
+  /// A comparison has found a difference that began in a point after the first
+  /// number, and is repaired in the point with the second.
+  uint64_t doubted_after = 0;
+  uint64_t doubted_before = 0;
+  /// `covey backup` has taken it, and not the archiver.
+  bool is_manual = false;
+  // Only in the series of the description.
+  /// Random, and since format 5.
+  uint64_t location_id = 0;
+  /// The archiver of another location has been running beside this one's.
+  bool is_secondary = false;
   /// The archiver's --every and --keep.
   uint64_t interval_s = 0;
   uint64_t keep_s = 0;
@@ -78,11 +108,15 @@ struct backup_manifest {
   /// The backup has no write that began later. 0 before release 0.5.
   uint64_t time_ms = 0;
   backup_point point{};
+  /// It is a point in format 5.
+  bool is_checked = false;
   // These are not stored.
   /// Of the files.
   std::string folder{};
   /// That of the base.
   uint32_t min_format = 0;
+  /// If set, it finds a chain of other objects that have the same rows.
+  std::function<std::vector<backup_manifest>()> substitute{};
 
   const backup_keyspace* find(const std::string& keyspace) const;
   /// The lowest that its keyspaces allow, so that older releases can read it.

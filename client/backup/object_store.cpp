@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <random>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,16 +52,18 @@ public:
 
   void write(const std::string& name, const std::string& bytes,
              bool replaces) override {
-    // The writer holds the lock, so the object cannot appear after this check.
-    if (!replaces && ::access(path_of(name).c_str(), F_OK) == 0)
-      throw backup_error{"'" + path_of(name) + "' exists already",
-                         kind::conflict};
-    auto draft = name + ".new";
+    // An archiver and `covey backup` can try to write the same point.
+    auto draft
+      = name + (replaces ? "" : '.' + std::to_string(std::random_device{}()))
+        + ".new";
     ::unlink(path_of(draft).c_str());
     auto file = create(draft);
     std::fwrite(bytes.data(), 1, bytes.size(), file.get());
     sync(draft, file.get());
-    rename(draft, name);
+    if (replaces)
+      rename(draft, name);
+    else
+      rename_unless_taken(draft, name);
   }
 
   file_ptr create(const std::string& name) override {
@@ -140,6 +143,19 @@ private:
   void rename(const std::string& from, const std::string& to) const {
     if (::rename(path_of(from).c_str(), path_of(to).c_str()) != 0)
       fail("write", to);
+    sync_folder(parent_of(to));
+  }
+
+  void rename_unless_taken(const std::string& from,
+                           const std::string& to) const {
+    auto is_linked = ::link(path_of(from).c_str(), path_of(to).c_str()) == 0;
+    // Some file systems have no links.
+    if (!is_linked && ::access(path_of(to).c_str(), F_OK) != 0)
+      return rename(from, to);
+    ::unlink(path_of(from).c_str());
+    if (!is_linked)
+      throw backup_error{"'" + path_of(to) + "' exists already",
+                         kind::conflict};
     sync_folder(parent_of(to));
   }
 

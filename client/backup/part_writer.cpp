@@ -21,7 +21,7 @@ row_writer& part_writer::open() {
     + ".rows"};
   if (to_.encrypts)
     part.key = network::secret_random_bytes(file_key_bytes);
-  return file_.emplace(to_.store, to_.folder, std::move(part), to_.with_parts);
+  return file_.emplace(to_.store, to_.folder, std::move(part), to_.format);
 }
 
 void part_writer::add(const backup_row& row) {

@@ -14,7 +14,7 @@ struct part_target {
   std::string folder;
   /// The start of the files' names.
   std::string stem;
-  bool with_parts = false;
+  row_format format = row_format::plain;
   bool encrypts = false;
 };
 

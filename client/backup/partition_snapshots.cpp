@@ -61,6 +61,7 @@ result partition_snapshots::locate(std::vector<feed_shard>& out) {
                        });
   };
   out.clear();
+  keys_ = 0;
   result outcome;
   auto unasked = partitions_.begin();
   for (uint32_t slot = 0; slot < core::slot_count && outcome.ok();
@@ -72,6 +73,9 @@ result partition_snapshots::locate(std::vector<feed_shard>& out) {
     auto reply = replies.extract(slot).mapped().get();
     outcome.code = static_cast<errc>(reply.code());
     outcome.text = reply.text();
+    keys_ = keys_ && reply.feed().has_keys()
+              ? std::optional{*keys_ + reply.feed().keys()}
+              : std::nullopt;
     if (out.emplace_back(shard_of(reply.feed())).first_slot != slot
         && outcome.ok())
       outcome.code = errc::behind;

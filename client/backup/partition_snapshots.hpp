@@ -42,6 +42,11 @@ public:
   result pin_all();
   /// Finds the position of each partition's feed at its pin.
   result locate(std::vector<feed_shard>& out);
+  /// After `locate`: the number of keys at the pins, as the partitions count
+  /// them. Nothing before the cluster version 0.6.0.
+  std::optional<uint64_t> keys() const {
+    return keys_;
+  }
   void release_all();
 
 private:
@@ -70,6 +75,7 @@ private:
   /// When the cut was last taken or kept.
   std::optional<clock::time_point> kept_;
   bool holds_all_ = false;
+  std::optional<uint64_t> keys_;
   /// By first slot. With a cut, they may be outdated.
   partition_map partitions_;
 };

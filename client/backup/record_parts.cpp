@@ -48,6 +48,22 @@ std::string with_elements(std::string_view record,
   return result;
 }
 
+std::string value_of_record(std::string_view record) {
+  auto decoded = core::decode_record(record);
+  const auto* x = only_value(decoded);
+  return x != nullptr ? std::string{x->value} : std::string{};
+}
+
+std::string with_value(std::string_view record, std::string_view value) {
+  auto decoded = core::decode_record(record);
+  std::string result;
+  if (auto* x = only_value(decoded)) {
+    x->value = value;
+    core::encode(*decoded, result);
+  }
+  return result;
+}
+
 std::string part_record(std::string_view value, uint64_t expires_at_ms,
                         core::request_id origin) {
   core::record record;

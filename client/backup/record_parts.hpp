@@ -20,6 +20,11 @@ std::optional<record_elements> elements_of(std::string_view record);
 std::string with_elements(std::string_view record,
                           const core::collection_items& items);
 
+/// The value of a linearizable keyspace's record. Empty if it has none.
+std::string value_of_record(std::string_view record);
+/// A copy of such a record with another value. Empty if it has no value.
+std::string with_value(std::string_view record, std::string_view value);
+
 /// A record for `client::restore_part`. All parts of a key have the same
 /// `origin`, a random number.
 std::string part_record(std::string_view value, uint64_t expires_at_ms,

@@ -6,27 +6,62 @@
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/network/password.hpp"
 
-#include <cerrno>
-#include <cstring>
+#include <array>
+#include <utility>
+#include <zlib.h>
 
 namespace covey::client {
 
 namespace {
 
-constexpr std::string_view magic = "covey-b1";
-constexpr std::string_view magic_with_parts = "covey-b2";
+constexpr std::array<std::string_view, 3> row_file_magics{
+  "covey-b1", "covey-b2", "covey-b3"};
 /// A restore holds one block of each backup in the chain.
 constexpr size_t block_bytes = 64 << 10;
 /// Of a block: the largest record of a key, and then some.
 constexpr size_t max_block_bytes = 1 << 30;
 constexpr size_t header_bytes = 12;
 
+std::string_view magic_of(row_format x) {
+  return row_file_magics.at(static_cast<size_t>(x));
+}
+
 /// A block decrypts only at its own offset in its own file.
 std::string key_of_block(const backup_part& file, uint64_t offset,
-                         bool with_parts) {
-  auto label = std::string{with_parts ? magic_with_parts : magic}
-               + std::to_string(offset);
+                         row_format format) {
+  auto label = std::string{magic_of(format)} + std::to_string(offset);
   return std::string{core::view_of(core::hmac_sha256(file.key, label))};
+}
+
+std::string compressed_block(const std::string& rows) {
+  std::string result;
+  core::byte_writer{result}.varint(rows.size());
+  auto start = result.size();
+  auto size = compressBound(rows.size());
+  result.resize(start + size);
+  if (compress2(reinterpret_cast<Bytef*>(&result[start]), &size,
+                reinterpret_cast<const Bytef*>(rows.data()), rows.size(),
+                Z_BEST_SPEED)
+      != Z_OK)
+    throw backup_error{"there is not enough memory to compress a block"};
+  result.resize(start + size);
+  return result;
+}
+
+/// Empty if the block is malformed.
+std::string rows_of_block(std::string_view block) {
+  // Deflate cannot reach a higher ratio.
+  constexpr size_t max_ratio = 1032;
+  core::byte_reader in{block};
+  uLongf size = in.varint();
+  auto stream = in.raw(in.remaining());
+  if (size > std::min(max_block_bytes, max_ratio * stream.size()))
+    return {};
+  std::string result(size, '\0');
+  auto code
+    = uncompress(reinterpret_cast<Bytef*>(result.data()), &size,
+                 reinterpret_cast<const Bytef*>(stream.data()), stream.size());
+  return code == Z_OK && size == result.size() ? result : std::string{};
 }
 
 } // namespace
@@ -44,10 +79,10 @@ backup_row row_at(std::string_view place) {
 }
 
 row_writer::row_writer(object_store& store, const std::string& folder,
-                       backup_part part, bool with_parts)
+                       backup_part part, row_format format)
   : store_(store), name_(folder + '/' + part.file), part_(std::move(part)),
-    file_(store.create(name_)), with_parts_(with_parts) {
-  write(with_parts ? magic_with_parts : magic);
+    file_(store.create(name_)), format_(format) {
+  write(magic_of(format));
 }
 
 void row_writer::write(std::string_view bytes) {
@@ -58,9 +93,11 @@ void row_writer::write(std::string_view bytes) {
 }
 
 void row_writer::write_block() {
+  if (format_ == row_format::compressed)
+    block_ = compressed_block(block_);
   if (!part_.key.empty())
-    block_ = network::encrypt_once(
-      std::move(block_), key_of_block(part_, part_.bytes, with_parts_));
+    block_ = network::encrypt_once(std::move(block_),
+                                   key_of_block(part_, part_.bytes, format_));
   std::string header;
   core::byte_writer out{header};
   out.u32(static_cast<uint32_t>(block_.size()));
@@ -75,7 +112,7 @@ void row_writer::add(const backup_row& row) {
   core::byte_writer out{block_};
   out.varint(row.slot);
   out.bytes(row.key);
-  if (with_parts_)
+  if (format_ != row_format::plain)
     out.varint(row.part);
   out.bytes(row.record);
   part_.places.end = place_of(row.slot, row.key);
@@ -96,10 +133,15 @@ backup_part row_writer::finish() {
 row_reader::row_reader(object_store& store, const std::string& folder,
                        backup_part part, size_t read_ahead, bool skips_damage)
   : store_(store), name_(folder + '/' + part.file), expected_(std::move(part)),
-    read_ahead_(read_ahead), skips_damage_(skips_damage) {
-  auto begin = take(magic.size());
-  with_parts_ = begin == magic_with_parts;
-  if (begin != magic && !with_parts_)
+    read_ahead_(read_ahead), skips_damage_(skips_damage) {}
+
+void row_reader::read_format() {
+  auto begin = take(magic_of(row_format::plain).size());
+  format_ = row_format::plain;
+  for (auto x : {row_format::with_parts, row_format::compressed})
+    if (begin == magic_of(x))
+      format_ = x;
+  if (begin != magic_of(*format_))
     fail("not a covey backup file");
 }
 
@@ -108,21 +150,33 @@ void row_reader::fail(const std::string& what) {
     why_ = "cannot read '" + store_.path_of(name_) + "': " + what;
 }
 
-std::string_view row_reader::take(size_t bytes) {
-  if (buffer_.size() - taken_ < bytes && !has_last_byte_) {
-    auto rest = buffer_.size() - taken_;
-    auto wanted = std::max(bytes, read_ahead_) + rest;
-    std::string{}.swap(buffer_);
-    taken_ = 0;
-    try {
-      buffer_ = store_.read(name_, seen_.bytes, wanted);
-    } catch (const backup_error& error) {
-      if (!error.is_data_loss())
-        throw;
-      why_ = error.what();
+void row_reader::fill_buffer(size_t bytes) {
+  buffer_.erase(0, std::exchange(taken_, 0));
+  auto append = [this](const std::string& more, size_t wanted) {
+    buffer_ += more;
+    has_last_byte_ = more.size() < wanted;
+  };
+  try {
+    if (ahead_.valid())
+      append(ahead_.get(), read_ahead_);
+    if (buffer_.size() < bytes && !has_last_byte_) {
+      auto wanted = bytes - buffer_.size() + read_ahead_;
+      append(store_.read(name_, seen_.bytes + buffer_.size(), wanted), wanted);
     }
-    has_last_byte_ = buffer_.size() < wanted;
+  } catch (const backup_error& error) {
+    if (!error.is_data_loss())
+      throw;
+    why_ = error.what();
+    has_last_byte_ = true;
   }
+  if (!has_last_byte_)
+    ahead_ = std::async(std::launch::async, &object_store::read, &store_, name_,
+                        seen_.bytes + buffer_.size(), read_ahead_);
+}
+
+std::string_view row_reader::take(size_t bytes) {
+  if (buffer_.size() - taken_ < bytes && !has_last_byte_)
+    fill_buffer(bytes);
   auto result = std::string_view{buffer_}.substr(taken_, bytes);
   taken_ += result.size();
   seen_.bytes += result.size();
@@ -148,9 +202,11 @@ bool row_reader::read_block() {
     if (is_whole && core::hash64(stored) == hash)
       block_ = expected_.key.empty()
                  ? std::string{stored}
-                 : network::decrypt(
-                     stored, key_of_block(expected_, offset, with_parts_))
+                 : network::decrypt(stored,
+                                    key_of_block(expected_, offset, *format_))
                      .value_or("");
+    if (format_ == row_format::compressed)
+      block_ = rows_of_block(block_);
     if (!block_.empty())
       return true;
     ++damaged_;
@@ -163,12 +219,15 @@ bool row_reader::read_block() {
 }
 
 bool row_reader::next(backup_row& row) {
+  if (!format_)
+    read_format();
   if (!why_.empty() || (at_ == block_.size() && !read_block()))
     return false;
   core::byte_reader in{std::string_view{block_}.substr(at_)};
   row.slot = static_cast<uint32_t>(in.varint());
   row.key.assign(in.bytes());
-  row.part = with_parts_ ? static_cast<uint32_t>(in.varint()) : 0;
+  row.part
+    = format_ != row_format::plain ? static_cast<uint32_t>(in.varint()) : 0;
   row.record.assign(in.bytes());
   at_ = block_.size() - in.remaining();
   if (!in.ok() || row.key.empty() || row.slot >= core::slot_count

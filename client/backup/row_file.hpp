@@ -6,9 +6,14 @@
 #include "covey/client/backup/object_store.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 
+#include <future>
+#include <optional>
 #include <tuple>
 
 namespace covey::client {
+
+/// The pieces of a patch are the parts from this number on.
+inline constexpr uint32_t first_patch_part = 1U << 31;
 
 /// A key of a keyspace and what a scan has told of it.
 struct backup_row {
@@ -21,7 +26,10 @@ struct backup_row {
   uint32_t part = 0;
 
   bool begins_key() const {
-    return part <= 1;
+    return part <= 1 || part == first_patch_part;
+  }
+  bool is_patch() const {
+    return part >= first_patch_part;
   }
 };
 
@@ -48,13 +56,20 @@ struct backup_part {
   std::string key{};
 };
 
+/// Each has the abilities of those before it.
+enum class row_format : uint8_t {
+  plain,
+  with_parts,
+  /// It can also hold patches.
+  compressed,
+};
+
 /// Writes a new file. Failures throw `backup_error`.
 class row_writer {
 public:
-  /// `part` has the name and the key. Only a file `with_parts`, which has
-  /// format 2, can hold parts.
+  /// `part` has the name and the key.
   row_writer(object_store& store, const std::string& folder, backup_part part,
-             bool with_parts);
+             row_format format);
 
   void add(const backup_row& row);
   /// Returns once the file is durable.
@@ -71,7 +86,7 @@ private:
   std::string name_;
   backup_part part_;
   file_ptr file_;
-  bool with_parts_;
+  row_format format_;
   std::string block_;
 };
 
@@ -79,7 +94,8 @@ private:
 /// unavailable.
 class row_reader {
 public:
-  /// Each request to the store reads at least `read_ahead` bytes. With
+  /// Each request to the store reads at least `read_ahead` bytes, and the next
+  /// one runs while those are decoded. With
   /// `skips_damage`, a damaged block is left out, and counted.
   row_reader(object_store& store, const std::string& folder, backup_part part,
              size_t read_ahead, bool skips_damage);
@@ -95,6 +111,8 @@ public:
 private:
   /// Shorter at the end of the file. Valid until the next call.
   std::string_view take(size_t bytes);
+  void fill_buffer(size_t bytes);
+  void read_format();
   bool read_block();
   void fail(const std::string& what);
 
@@ -107,10 +125,13 @@ private:
   backup_part seen_;
   std::string buffer_;
   size_t taken_ = 0;
+  /// The bytes that follow the buffer, if they have been requested.
+  std::future<std::string> ahead_;
   bool has_last_byte_ = false;
   std::string block_;
   size_t at_ = 0;
-  bool with_parts_ = false;
+  /// Unknown until the first row is read.
+  std::optional<row_format> format_;
   backup_row last_;
   uint64_t damaged_ = 0;
   std::string why_;

@@ -43,6 +43,31 @@ bool can_extend(const backup_chain& chain, const backup_manifest& next) {
   return true;
 }
 
+/// `points` is the description of the location's points. An archiver that is
+/// late is probably reading a long point, which must keep its number.
+bool has_current_archiver(backup_location& location,
+                          const backup_manifest& points,
+                          const wire::StatusReply& status,
+                          const std::vector<backup_keyspace>& wanted) {
+  const auto& archiver = status.backup().points();
+  if (archiver.location() == 0 || archiver.stopped()
+      || archiver.location() != points.point.location_id)
+    return false;
+  auto progress = read_progress(location);
+  auto now_ms = status.clock_us() / 1000;
+  auto is_current = [&](const backup_keyspace& x) {
+    const auto& name = x.settings.name();
+    auto known = progress.keyspaces[name];
+    return points.find(name) != nullptr && known.number != 0
+           && (!is_linearizable(x.settings)
+               || known.current_ms + 3000 * points.point.interval_s
+                      + gap_margin_ms
+                    >= now_ms);
+  };
+  return archiver.deadline_ms() >= now_ms
+         && std::all_of(wanted.begin(), wanted.end(), is_current);
+}
+
 class backup_run {
 public:
   backup_run(const backup_arguments& opts, client& kv)
@@ -54,7 +79,6 @@ private:
   using clock = std::chrono::steady_clock;
 
   void remove_leftovers();
-  void check_owner(const std::vector<std::string>& earlier);
   void find_base(const std::vector<std::string>& earlier);
   void copy_all(const std::string& folder);
   wire::BackupRecord totals() const;
@@ -83,16 +107,6 @@ void backup_run::remove_leftovers() {
       store_.remove_all(id);
     store_.remove_all(name);
   }
-}
-
-void backup_run::check_owner(const std::vector<std::string>& earlier) {
-  for (auto id = earlier.rbegin(); id != earlier.rend(); ++id)
-    try {
-      return check_same_source(location_, location_.backup(*id), manifest_);
-    } catch (const backup_error& error) {
-      if (!error.is_data_loss())
-        throw;
-    }
 }
 
 void backup_run::find_base(const std::vector<std::string>& earlier) {
@@ -128,7 +142,8 @@ void backup_run::copy_all(const std::string& folder) {
           ? std::make_unique<partition_snapshots>(kv_, how, ks.settings)
           : nullptr;
     ks = keyspace_copy{{kv_, how, ks.settings, snapshots.get(), rate},
-                       location_.target(folder, how.keyspace, ks.settings),
+                       location_.target(manifest_, folder, how.keyspace,
+                                        ks.settings),
                        false}
            .scan(before_);
   }
@@ -194,6 +209,8 @@ void backup_run::summarize() const {
 
 void backup_run::run() {
   auto status = checked_reply(kv_.describe(opts_.request));
+  if (status.has_backup() && status.cluster_id() == 0)
+    status = describe_with_id(opts_, kv_);
   for (const auto& ks : status.keyspaces())
     if (is_cache(ks)
         && (!opts_.keyspace_given || ks.name() == opts_.request.keyspace))
@@ -201,11 +218,21 @@ void backup_run::run() {
                    "covey: backup: skipped keyspace %s, which is a cache\n",
                    ks.name().c_str());
   manifest_ = manifest_of_cluster(opts_, status);
+  auto points = owner_of_points(location_);
+  check_owner(location_, points, status, manifest_.only);
+  auto lacks_secrets
+    = !opts_.secrets_key.empty() && points.description.secrets.empty();
+  if (!opts_.full && !lacks_secrets
+      && has_current_archiver(location_, points, status, manifest_.keyspaces)) {
+    manifest_ = take_points_now(opts_, kv_, manifest_);
+    return summarize();
+  }
+  if (status.has_backup())
+    manifest_.point.cluster_id = status.cluster_id();
   add_description(opts_, kv_, status, manifest_);
   remove_leftovers();
-  auto earlier = location_.backups();
-  check_owner(earlier);
-  find_base(earlier);
+  check_owner(location_, owner_of_backups(location_), status, manifest_.only);
+  find_base(location_.backups());
   auto folder = store_.stage(manifest_.id);
   try {
     copy_all(folder);

@@ -208,7 +208,7 @@ int restore_run::tell(const backup_keyspace& ks,
 
 std::string restore_run::open_description(description_restore& settings,
                                           const wire::StatusReply& status) {
-  if (opts_.is_data_only || opts_.keyspace_given || !opts_.as.empty())
+  if (opts_.choice.is_data_only || opts_.keyspace_given || !opts_.as.empty())
     return {};
   const auto& saved = chain_.back().description;
   // Filling gaps in a cluster must not undo what its operator has changed.
@@ -225,7 +225,8 @@ std::string restore_run::open_description(description_restore& settings,
   auto is_supported
     = !status.keyspaces().empty() && status.keyspaces(0).has_serves();
   uses_description_ = is_supported && !saved.text.empty();
-  if (!uses_description_ && chain_.back().only.empty())
+  if (!uses_description_ && chain_.back().only.empty()
+      && chain_.back().point.number == 0)
     print_warning("restore",
                   std::string{is_supported ? "the backup" : "the node"}
                     + " is of a release before 0.5.0, so users, access control "

@@ -1,15 +1,16 @@
 // covey verify: whether backups can be restored.
 
 #include "covey/client/archive/backup_choice.hpp"
-#include "covey/client/archive/point_series.hpp"
+#include "covey/client/archive/point_chain.hpp"
+#include "covey/client/archive/point_times.hpp"
 #include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/client/command/commands.hpp"
+#include "covey/client/common/in_parallel.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
-#include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
@@ -18,6 +19,8 @@
 namespace covey::client {
 
 namespace {
+
+constexpr size_t points_verified_at_once = 32;
 
 /// Runs `check`, and returns the damage that it throws, if any.
 std::string damage_in(const std::function<void()>& check) {
@@ -46,7 +49,10 @@ private:
   void check_files(const backup_manifest& backup, const std::string& keyspace);
   /// Counts what a restore of the chain would bring back.
   void check_keys(const backup_chain& chain);
-  void check_point(const point_series& series, uint64_t number);
+  void check_points(const point_series& series, uint64_t first, uint64_t last);
+  /// Returns their JSON.
+  nlohmann::ordered_json add_gaps(const point_series& series,
+                                  const backup_manifest& newest);
   void add_backup(const std::string& id, const backup_chain& chain,
                   std::string problem, bool counts_keys);
   void add_series(const point_series& series);
@@ -56,25 +62,30 @@ private:
   bool reads_files_ = !opts_.only_lists;
   backup_location location_;
   std::optional<progress_line> progress_{std::in_place};
+  std::mutex progress_mutex_;
   /// By backup and keyspace, so that a base is read only once.
   std::map<std::pair<std::string, std::string>, std::string> problems_;
   bool has_damage_ = false;
+  bool needs_full_backup_ = false;
   nlohmann::ordered_json backups_ = nlohmann::ordered_json::array();
   nlohmann::ordered_json points_ = backups_;
   table backup_table_{{"BACKUP", "BASED ON", "KEYS", "SIZE", "STATE"}, {2, 3}};
   table point_table_{
     {"KEYSPACE", "POINTS", "OLDEST", "NEWEST", "KEYS", "STATE"}, {1, 4}};
+  table gap_table_{{"KEYSPACE", "GAP FROM", "TO", "LENGTH"}, {3}};
+  bool has_gaps_ = false;
 };
 
 void backup_check::check_files(const backup_manifest& backup,
                                const std::string& keyspace) {
   if (!reads_files_)
     return;
-  if (progress_ && progress_->is_due())
+  if (std::lock_guard<std::mutex> guard{progress_mutex_};
+      progress_ && progress_->is_due())
     progress_->show("reading " + backup.id);
-  chain_reader rows{location_.store(), {backup}, {keyspace}};
+  chain_reader rows{location_.store(), {backup}, {keyspace, {}, true}};
   for (backup_row row; rows.next_or_throw(row);)
-    if (!core::decode_record(row.record))
+    if (!row.record.empty() && !core::decode_record(row.record))
       report_damage("a record of keyspace " + keyspace + " is damaged");
 }
 
@@ -110,7 +121,8 @@ void backup_check::add_backup(const std::string& id, const backup_chain& chain,
     for (const auto& backup : chain) {
       auto [known, is_new]
         = problems_.try_emplace({backup.id, ks.settings.name()});
-      if (is_new)
+      // A restore replaces the damaged files of such a point.
+      if (is_new && !backup.substitute)
         known->second = damage_in([&] {
           check_files(backup, ks.settings.name());
         });
@@ -124,6 +136,7 @@ void backup_check::add_backup(const std::string& id, const backup_chain& chain,
       check_keys(chain);
     });
   has_damage_ = has_damage_ || !problem.empty();
+  needs_full_backup_ = needs_full_backup_ || !problem.empty();
   backups_.push_back({{"id", id},
                       {"base", newest.base},
                       {"keys", keys},
@@ -135,14 +148,41 @@ void backup_check::add_backup(const std::string& id, const backup_chain& chain,
                                       : "not read"});
 }
 
-void backup_check::check_point(const point_series& series, uint64_t number) {
-  check_files(series.read(number), series.keyspace());
-  if (number % points_per_merge == 0)
-    if (auto merged = series.find(number, point_form::merged))
-      check_files(*merged, series.keyspace());
+void backup_check::check_points(const point_series& series, uint64_t first,
+                                uint64_t last) {
+  std::vector<std::string> problems(last + 1 - first);
+  in_parallel(problems.size(), points_verified_at_once, [&](size_t i) {
+    problems[i] = damage_in([&, number = first + i] {
+      check_files(series.read(number), series.keyspace());
+      if (number % points_per_merge == 0)
+        if (auto merged = series.find(number, point_form::merged))
+          check_files(*merged, series.keyspace());
+    });
+  });
+  for (const auto& problem : problems)
+    if (!problem.empty())
+      report_damage(problem);
+}
+
+nlohmann::ordered_json backup_check::add_gaps(const point_series& series,
+                                              const backup_manifest& newest) {
+  auto result = nlohmann::ordered_json::array();
+  auto gaps = gaps_up_to(series, newest);
+  has_gaps_ = has_gaps_ || !gaps.empty();
+  if (gaps.size() == max_listed_gaps)
+    gap_table_.add({series.keyspace(), "(earlier gaps are not listed)"});
+  for (auto gap = gaps.rbegin(); gap != gaps.rend(); ++gap) {
+    auto from = time_text(gap->from_ms);
+    auto to = time_text(gap->to_ms);
+    result.push_back({{"from", from}, {"to", to}});
+    gap_table_.add({series.keyspace(), from, to,
+                    show_seconds((gap->to_ms - gap->from_ms + 999) / 1000)});
+  }
+  return result;
 }
 
 void backup_check::add_series(const point_series& series) {
+  auto progress = read_progress(location_);
   auto first = series.oldest();
   auto last = series.newest();
   backup_manifest oldest;
@@ -151,20 +191,39 @@ void backup_check::add_series(const point_series& series) {
     if (last == 0)
       report_damage("no point is stored; see the archiver's log");
     newest = series.read(last);
-    oldest = series.chain(first).back();
-    for (auto number = first; reads_files_ && number <= last; ++number)
-      check_point(series, number);
+    if (auto loss = lost_points(series, progress, last); !loss.empty())
+      report_damage(loss);
+    oldest = chain_of(series, first).back();
+    if (reads_files_)
+      check_points(series, first, last);
     if (series.keyspace().empty() || !reads_files_)
       return;
     for (auto full = series.full_up_to(last); full >= first;
          full = series.full_up_to(full - 1))
       check_files(series.read(full, point_form::full), series.keyspace());
-    check_keys(series.chain(last));
+    check_keys(chain_of(series, last));
   };
   auto problem = damage_in(check);
+  if (auto doubted = std::max(newest.point.doubted_after + 1, first);
+      problem.empty() && doubted < newest.point.doubted_before)
+    problem = doubt_about(series, doubted);
   // Points have expired meanwhile.
   if (!problem.empty() && series.oldest() > first)
     return add_series(series);
+  // The archiver may have begun a new chain since the damage.
+  auto origin = newest.point.origin;
+  auto is_healed = !problem.empty() && origin > first
+                   && damage_in([&] {
+                        if (reads_files_)
+                          check_points(series, origin, last);
+                        oldest = chain_of(series, origin).back();
+                        series.check_files(chain_of(series, last));
+                      }).empty()
+                   && lost_points(series, progress, last).empty();
+  if (is_healed)
+    problem += "; the points from " + time_text(oldest.time_ms)
+               + " on are not affected";
+  needs_full_backup_ = needs_full_backup_ || (!problem.empty() && !is_healed);
   if (series.keyspace().empty() && problem.empty())
     return;
   has_damage_ = has_damage_ || !problem.empty();
@@ -177,6 +236,7 @@ void backup_check::add_series(const point_series& series) {
                      {"oldest", from},
                      {"newest", to},
                      {"keys", keys},
+                     {"gaps", add_gaps(series, newest)},
                      {"problem", problem}});
   point_table_.add(
     {series.keyspace().empty() ? "(description)" : series.keyspace(),
@@ -188,7 +248,9 @@ void backup_check::add_series(const point_series& series) {
 
 void backup_check::add_all() {
   auto ids = location_.backups();
-  if (parse_time(opts_.choice.at, wall_clock_ms())) {
+  if (const auto& at = opts_.choice.at;
+      !at.empty() && !is_backup_id(at)
+      && at.rfind(table_backups_folder, 0) != 0) {
     auto chosen = choose_backup(location_, opts_, opts_.choice);
     return add_backup(chosen.chain.back().id, chosen.chain, {}, true);
   }
@@ -245,13 +307,19 @@ int backup_check::run() {
     print((backups_.empty()
              ? ""
              : backup_table_.str() + (points_.empty() ? "" : "\n"))
-          + (points_.empty() ? "" : point_table_.str()));
+          + (points_.empty() ? "" : point_table_.str())
+          + (has_gaps_ ? '\n' + gap_table_.str() : ""));
   if (!has_damage_)
     return exits::done;
-  std::fprintf(stderr,
-               "covey: verify: a backup is damaged. Run 'covey backup%s "
-               "--full' to create a valid one.\n",
-               points_.empty() ? "" : " --follow");
+  if (!needs_full_backup_)
+    std::fputs("covey: verify: some older points are damaged, and are reported "
+               "until they expire.\n",
+               stderr);
+  else
+    std::fprintf(stderr,
+                 "covey: verify: a backup is damaged. Run 'covey backup%s "
+                 "--full' to create a valid one.\n",
+                 points_.empty() ? "" : " --follow");
   return exits::unavailable;
 }
 

@@ -44,15 +44,28 @@ void add_location(CLI::App& cmd, location_arguments& out) {
                 "Region of the bucket (default: $AWS_REGION, or us-east-1)")
     ->option_text("NAME");
   cmd
-    .add_option(
-      "--s3-credentials-file", s3.credentials_file,
-      "Access key (default: $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY)")
+    .add_option("--s3-credentials-file", s3.credentials_file,
+                "Access key (default: AWS's environment variables, or ~/.aws)")
     ->option_text("FILE");
   cmd.add_flag("--s3-virtual-host", s3.is_virtual_host,
                "The endpoint's host name includes the bucket");
+  cmd
+    .add_option("--s3-sse", s3.server_encryption,
+                "Ask the service to encrypt new objects")
+    ->check([](const std::string& x) {
+      return x.find_first_of(" \r\n") == std::string::npos
+               ? ""
+               : "use AES256, aws:kms, or the ID of a KMS key";
+    })
+    ->option_text("AES256|aws:kms|KEY");
   add_key_file(cmd, "--encryption-key-file",
                "The backups are encrypted with the first line of FILE",
                out.encryption_key);
+}
+
+void add_accept_earlier(CLI::App& cmd, choice_arguments& out) {
+  cmd.add_flag("--accept-earlier", out.accepts_earlier,
+               "If --at is in a gap, take the point before the gap");
 }
 
 void add_secrets_key(CLI::App& cmd, std::string& out) {
@@ -78,6 +91,9 @@ void add_follow_options(CLI::App& cmd, backup_arguments& out) {
   add_time("--scan-every", out.scan_interval_s,
            "Interval between the scans of other keyspaces",
            "TIME (default 1d)");
+  add_time("--compare-every", out.compare_interval_s,
+           "Compare the points with the cluster at least this often",
+           "TIME (default 7d)");
   // A bare 35 may mean days, and would delete nearly all points.
   add_time("--keep", out.keep_s,
            "How long points stay restorable (default: as before, or 35d)",
@@ -89,9 +105,8 @@ void add_follow_options(CLI::App& cmd, backup_arguments& out) {
                                },
                                ""});
   cmd
-    .add_option(
-      "--memory-mb", out.memory_mb,
-      "Memory for a keyspace's changed keys; more changes cause a scan")
+    .add_option("--memory-mb", out.memory_mb,
+                "Memory for a keyspace's changed keys; more go to $TMPDIR")
     ->needs(follow)
     ->check(CLI::Range(1U, 1U << 20))
     ->option_text("MB (default 256)");
@@ -120,10 +135,11 @@ void add_restore_modes(CLI::App& cmd, restore_arguments& out) {
                    "Apply the newest point to a standby, and admit clients");
   for (auto* mode :
        {follow->excludes("--skip-damaged"), promote->excludes(follow)})
-    for (const auto* other : {"--at", "--as", "--table", "--continue"})
+    for (const auto* other :
+         {"--at", "--as", "--table", "--continue", "--accept-earlier"})
       mode->excludes(other)->option_text(" ");
-  for (const auto* flag :
-       {"--continue", "--skip-damaged", "--with-description"})
+  for (const auto* flag : {"--continue", "--skip-damaged", "--with-description",
+                           "--accept-earlier"})
     cmd.get_option(flag)->option_text(" ");
 }
 
@@ -140,12 +156,13 @@ void add_restore(CLI::App& app, restore_arguments& out) {
   add_location(cmd, out.location);
   cmd
     .add_option("--at", out.choice.at,
-                "A backup's ID, a time such as 2027-01-05T14:03:00Z, or an age "
-                "such as 10m")
+                "A backup's ID, a time such as 2027-01-05T14:03:00Z, an age "
+                "such as 10m, or point:NUMBER")
     ->each([&out](const std::string&) {
       out.choice.has_at = true;
     })
     ->option_text("WHEN (default: the newest)");
+  add_accept_earlier(cmd, out.choice);
   cmd
     .add_option("--as", out.as, "Restore the keyspace or table under this name")
     ->option_text("NAME");
@@ -171,7 +188,7 @@ void add_restore(CLI::App& app, restore_arguments& out) {
                "Skip damaged parts of the backup");
   add_secrets_key(cmd, out.secrets_key);
   cmd
-    .add_flag("--data-only", out.is_data_only,
+    .add_flag("--data-only", out.choice.is_data_only,
               "Do not restore quotas, ports, caches or users")
     ->excludes("--secrets-key-file");
   cmd
@@ -191,7 +208,8 @@ void add_backup(CLI::App& app, backup_arguments& out) {
     "new backup is incremental: it\n"
     "stores only the changes. Each partition of a "
     "linearizable keyspace is saved as of\n"
-    "one instant.\n"
+    "one instant. If an archiver writes to DIR, this command adds a restore "
+    "point.\n"
     "Examples:\n"
     "  covey backup /backups/covey\n"
     "  covey backup /backups/covey --full --rate 100\n"
@@ -223,8 +241,9 @@ void add_verify(CLI::App& app, verify_arguments& out) {
     .add_option("--at", out.choice.at,
                 "Verify only this backup, or what restores this time")
     ->option_text("WHEN");
+  add_accept_earlier(verify, out.choice);
   verify.add_flag("--list", out.only_lists,
-                  "Only list the backups and restorable times");
+                  "Only list the backups, restorable times and gaps");
 }
 
 } // namespace

@@ -30,10 +30,11 @@ void record_loader::remove(std::string key) {
 }
 
 void record_loader::add(backup_row row) {
-  if (how_.standby != 0 && takes_parts_
-      && (row.record.empty() || has_expired(row.record))) {
+  // Such a standby keeps expired keys until a point deletes them.
+  auto replaces = how_.standby != 0 && takes_parts_;
+  if (replaces && row.record.empty()) {
     remove(std::move(row.key));
-  } else if (has_expired(row.record)) {
+  } else if (!replaces && has_expired(row.record)) {
     expired_ += row.part == 0 || is_last_part(row.record) ? 1 : 0;
     open_ = {};
   } else if (row.part == 0) {

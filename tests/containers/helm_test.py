@@ -118,6 +118,12 @@ class RenderTest(unittest.TestCase):
         )
         self.assertIn("dynamodb.ordered=false", flags({"dynamodb": {"ordered": False}}, "default"))
 
+    def test_an_archiver_with_a_service_account_needs_no_access_key(self) -> None:
+        text = json.dumps(render({"archiver": ARCHIVER | {"serviceAccount": "with-role"}}))
+        self.assertIn('"serviceAccountName": "with-role"', text)
+        self.assertNotIn("--s3-credentials-file", text)
+        self.assertIn("--s3-credentials-file", json.dumps(render({"archiver": ARCHIVER})))
+
     def test_a_digest_replaces_the_tag_in_every_pod(self) -> None:
         digest = "sha256:" + "0" * 64
         text = json.dumps(render(EVERYTHING | {"image": {"digest": digest}}))

@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -31,7 +32,10 @@ def seconds_of(text: str) -> float:
 class Service:
     """A `covey` command that runs until it is stopped. Its output lasts across restarts."""
 
-    def __init__(self, cluster: Any, *arguments: object, program: str = COVEY) -> None:
+    def __init__(
+        self, cluster: Any, *arguments: object, program: str = COVEY, environment: Any = None
+    ) -> None:
+        self.environment = environment or {}
         self.command = [program, "--node", cluster.addresses(), *cluster.options, "--json"]
         self.command += map(str, arguments)
         self.home = pathlib.Path(tempfile.mkdtemp(dir=cluster.home))
@@ -40,7 +44,9 @@ class Service:
     def start(self) -> None:
         with open(self.home / "out", "ab") as out, open(self.home / "err", "ab") as err:
             command = ["setpriv", "--pdeathsig", "KILL", *self.command]
-            self.process = subprocess.Popen(command, stdout=out, stderr=err)
+            self.process = subprocess.Popen(
+                command, stdout=out, stderr=err, env=os.environ | self.environment
+            )
 
     def kill(self) -> None:
         self.process.kill()

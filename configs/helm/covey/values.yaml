@@ -137,6 +137,8 @@ archiver:
   # Its entry `credentials` is an AWS credentials file, and can change without a restart. Empty for
   # RELEASE-s3.
   credentialsSecret: ""
+  # An existing ServiceAccount with a web identity, as on EKS. No credentials Secret is needed then.
+  serviceAccount: ""
   # A Secret whose entry `ca.crt` verifies the endpoint, instead of the public authorities.
   caSecret: ""
   # A Secret whose entry `key`, of at least 16 characters, encrypts the archive. Keep a copy elsewhere.

@@ -169,7 +169,10 @@ class FaultsTest(ArchiveCase):
         for at in [round(chance.uniform(start, end), 3) for _ in range(20)]:
             target = self.start_ports()
             restore = "restore", self.location, "--at", time_text(at), "--json", "--data-only"
-            self.check_cluster(target, target.covey(*restore), at)
+            outcome = target.covey(*restore)
+            if "have a gap" in outcome.err:
+                outcome = target.covey(*restore, "--accept-earlier")
+            self.check_cluster(target, outcome, at)
             target.kill_all()
 
 

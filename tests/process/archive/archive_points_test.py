@@ -80,13 +80,16 @@ class PointsTest(ArchiveCase):
             self.done(self.restore_as(cluster, f"{name}2", source=name))
             self.assertEqual(self.exported(cluster, f"{name}2"), self.exported(cluster, name))
 
-    def test_a_lost_feed_or_too_many_keys_cause_a_scan(self):
+    def test_a_lost_feed_causes_a_scan_but_more_keys_than_fit_into_memory_do_not(self):
         cluster = self.start_ports()
         self.start_archiver(cluster).stop()
-        self.load(cluster, range(10000), "v")
+        self.load(cluster, range(10000), "old")
+        self.load(cluster, range(5000, 12000), "new")
         archiver = self.start_archiver(cluster, "--memory-mb", 1)
         archiver.stop()
-        self.assertIn("exceed --memory-mb", archiver.log())
+        self.assertEqual((archiver.log(), archiver.points()[0]["keys"]), ("", 12000))
+        self.done(self.restore_as(cluster, "spilled"))
+        self.assertEqual(self.exported(cluster, "spilled"), self.exported(cluster))
         self.done(cluster.covey("keyspace", "alter", "default", "--feed", "off"))
         self.done(cluster.covey("delete", "k7"))
         self.assertIn("no longer has all changes", self.start_archiver(cluster).log())

@@ -6,7 +6,8 @@ import time
 
 from botocore.exceptions import ClientError
 from tests.harness import skips
-from tests.harness.archive import WAIT_SECONDS, ArchiveCase, time_text
+from tests.harness.archive import WAIT_SECONDS, ArchiveCase, Service, time_text
+from tests.harness.clocks import fake_clock
 from tests.harness.cluster import wait_until
 from tests.harness.dynamodb_sdk import create_table, definitions, index, scan, tags, typed
 from tests.harness.loopback import isolate
@@ -98,10 +99,9 @@ class TablesTest(ArchiveCase):
             ProvisionedThroughputOverride={"ReadCapacityUnits": 7, "WriteCapacityUnits": 7},
             **source,
         )
-        # The restores that have begun still complete.
-        self.sdk.delete_backup(**source)
         self.check_table("Notes", items)
         plain = self.active("Plain")
+        self.sdk.delete_backup(**source)
         self.assertNotIn("GlobalSecondaryIndexes", plain)
         self.assertEqual(plain["ProvisionedThroughput"]["ReadCapacityUnits"], 7)
         self.assertEqual(plain["RestoreSummary"]["SourceBackupArn"], arns[0])
@@ -176,6 +176,32 @@ class TablesTest(ArchiveCase):
         wait_until(lambda: "Lost is dropped" in archiver.log(), WAIT_SECONDS, "the restore fails")
         self.fails("ResourceNotFoundException", "describe_table", TableName="Lost")
 
+    def test_a_second_archiver_leaves_the_jobs_to_the_first(self):
+        self.start_archiver(self.cluster)
+        first, self.location = self.location, self.directory / "second"
+        second = self.start_service(self.cluster, "backup", "--every", "1s")
+        wait_until(lambda: "another location" in second.log(), WAIT_SECONDS, "it says so")
+        for i in range(3):
+            items = self.write(f"topic{i}")
+            arn = self.backup("Notes", f"backup{i}")
+            self.sdk.restore_table_from_backup(TargetTableName=f"Copy{i}", BackupArn=arn)
+            self.check_table(f"Copy{i}", items)
+        self.assertEqual(len([*first.glob("tables/*")]), 3)
+        self.assertTrue(second.points("dynamodb"))
+
+    def test_the_backup_of_a_deleted_table_does_not_depend_on_the_archivers_clock(self):
+        (clock := self.directory / "clock").write_text("+0.8s")
+        options = "backup", self.location, "--follow", "--every", "1h"
+        self.addCleanup(Service(self.cluster, *options, environment=fake_clock(clock)).close)
+        newest = "n1", "backup.newest_point_s"
+        wait_until(lambda: self.cluster.statistic(*newest), WAIT_SECONDS, "the first point")
+        self.sdk.update_continuous_backups(TableName="Notes", **ENABLED)
+        items = self.write("last")
+        self.sdk.delete_table(TableName="Notes")
+        (kept,) = self.sdk.list_backups(BackupType="SYSTEM")["BackupSummaries"]
+        self.sdk.restore_table_from_backup(TargetTableName="Copy", BackupArn=kept["BackupArn"])
+        self.check_table("Copy", items)
+
     def test_jobs_wait_for_a_stopped_archiver(self):
         items = self.write("saved")
         archiver = self.start_archiver(self.cluster)
@@ -185,6 +211,7 @@ class TablesTest(ArchiveCase):
             made = self.sdk.restore_table_from_backup(TargetTableName=name, BackupArn=arn)
             self.assertEqual(made["TableDescription"]["TableStatus"], "CREATING")
         self.fails("ResourceNotFoundException", "scan", TableName="Copy")
+        self.fails("BackupInUseException", "delete_backup", BackupArn=arn)
         update = {"TableName": "Copy", "TableClass": "STANDARD_INFREQUENT_ACCESS"}
         self.fails("ResourceInUseException", "update_table", **update)
         self.sdk.delete_table(TableName="Cancelled")

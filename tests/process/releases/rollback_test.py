@@ -11,8 +11,9 @@ from typing import Any
 from tests.harness import releases, sample_data, skips
 from tests.harness.any_version import ClusterOfAnyVersion
 from tests.harness.archive import Service, time_text
-from tests.harness.cluster import ProcessTest
+from tests.harness.cluster import PORT_POOL, ProcessTest
 from tests.harness.programs import BIN, Outcome, json_lines, record_bytes, run_program, wait_until
+from tests.harness.resp import Connection
 
 WAIT_SECONDS = 120
 # Shorter than the harness's limit for a command, so that a failure shows the command's reason.
@@ -212,6 +213,71 @@ class RollbackTest(VersionCase):
         sample_data.check(self.cluster, "n3", "before", "upgraded", "rolled-back")
         self.check_old_client_works()
         archiver.stop()
+
+    def test_an_archiver_and_a_standby_continue_after_each_step_of_an_upgrade(self) -> None:
+        keyspaces = {"default": {"policy": "linearizable"}}
+        self.found(self.old, keyspaces=keyspaces)
+        standby = self.cluster
+        self.found(self.old, keyspaces=keyspaces)
+        primary, port = self.cluster, PORT_POOL.take()
+        primary["n1"].knobs["redis.port"] = port
+        self.replace_single(primary, self.old)
+        self.run_redis(port, ["RPUSH", "queue", *range(5000)], ["SET", "brief", "v", "PX", 3000])
+        moments: list[tuple[str, bytes]] = []
+
+        def start_services(programs: pathlib.Path) -> list[Service]:
+            archiver = self.start_archiver(programs)
+            self.archived_time()
+            arguments = "restore", self.archive, "--follow"
+            follower = Service(standby, *arguments, program=str(programs / "covey"))
+            self.addCleanup(follower.close)
+            return [archiver, follower]
+
+        def change_and_follow() -> None:
+            self.run_redis(port, ["RPUSH", "queue", len(moments)], ["LPOP", "queue"])
+            moments.append((self.archived_time(), self.queue_in(primary)))
+            wanted = archiver.points()[-1]["point"]
+            wait_until(
+                lambda: any(x["point"] >= wanted for x in follower.points()),
+                WAIT_SECONDS,
+                f"the standby has point {wanted}",
+            )
+
+        archiver, follower = start_services(self.old)
+        change_and_follow()
+        archiver.stop()
+        follower.stop()
+        for cluster in primary, standby:
+            self.replace_single(cluster, BIN)
+        archiver, follower = start_services(BIN)
+        change_and_follow()
+        self.assertFalse((self.archive / "points/progress").exists())
+        for cluster in primary, standby:
+            self.done(cluster.covey("upgrade", "finish", *WAIT))
+            change_and_follow()
+            change_and_follow()
+        self.assertLess(archiver.points()[-1]["bytes_read"], 1000)
+        self.assertNotIn("anew", follower.log())
+        self.done(standby.covey("restore", self.archive, "--promote"))
+        self.assertEqual(self.queue_in(standby), moments[-1][1])
+        self.assertEqual(list(self.archive.glob("standbys/*")), [])
+        for i, (at, queue) in enumerate(moments):
+            self.covey(BIN, "restore", self.archive, "--at", at, "--as", f"copy{i}")
+            self.assertEqual(self.queue_in(primary, f"copy{i}"), queue)
+
+    def replace_single(self, cluster: Any, programs: pathlib.Path) -> None:
+        cluster.terminate_all()
+        cluster["n1"].program = str(programs / "coveyd")
+        cluster.start()
+        wait_until(lambda: "leader" not in cluster.covey("count").err, WAIT_SECONDS, "it serves")
+
+    def run_redis(self, port: int, *commands: list[Any]) -> None:
+        with Connection(port, WAIT_SECONDS) as connection:
+            replies = connection.run_pipeline(list(commands))
+        self.assertEqual([x for x in replies if str(x).startswith("-")], [])
+
+    def queue_in(self, cluster: Any, keyspace: str = "default") -> bytes:
+        return bytes(self.done(cluster.covey("--keyspace", keyspace, "export", "--prefix", "q")))
 
     def check_old_client_restores(self, upgraded_time: str, upgraded: dict[str, object]) -> None:
         """Both locations hold what the old and the current version have written in turn."""

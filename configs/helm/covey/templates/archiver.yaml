@@ -2,7 +2,10 @@
 {{- $archiver := .Values.archiver }}
 {{- $labels := include "covey.labels" (list . "archiver") }}
 {{- /* By their directory in /etc/covey. */}}
-{{- $secrets := dict "s3" ($archiver.credentialsSecret | default (print .Release.Name "-s3")) }}
+{{- $secrets := dict }}
+{{- if or $archiver.credentialsSecret (not $archiver.serviceAccount) }}
+{{- $_ := set $secrets "s3" ($archiver.credentialsSecret | default (print .Release.Name "-s3")) }}
+{{- end }}
 {{- range $name, $secret := dict "s3-ca" $archiver.caSecret "encryption" $archiver.encryptionKeySecret "backup" .Values.backup.keySecret }}
 {{- if $secret }}
 {{- $_ := set $secrets $name $secret }}
@@ -27,6 +30,9 @@ spec:
       labels: {{ $labels }}
     spec:
       automountServiceAccountToken: false
+      {{- if $archiver.serviceAccount }}
+      serviceAccountName: {{ quote $archiver.serviceAccount }}
+      {{- end }}
       {{- include "covey.pod" . | nindent 6 }}
       containers:
         - name: archiver
@@ -35,7 +41,9 @@ spec:
           args:
             - {{ required "set archiver.location to s3://BUCKET/PREFIX" $archiver.location | quote }}
             - {{ required "set archiver.endpoint to the URL of the S3 service" $archiver.endpoint | print "--s3-endpoint=" | quote }}
+            {{- if $secrets.s3 }}
             - --s3-credentials-file=/etc/covey/s3/credentials
+            {{- end }}
             {{- range $flag, $value := dict "s3-region" $archiver.region "every" $archiver.every "keep" $archiver.keep "rate" $archiver.rateMbPerSecond }}
             {{- if $value }}
             - {{ printf "--%s=%v" $flag $value | quote }}

@@ -1,0 +1,27 @@
+// The settings of AWS's tools, from their files and the environment.
+
+#pragma once
+
+#include <map>
+#include <string>
+
+namespace covey::client {
+
+/// By name, in lower case.
+using aws_settings = std::map<std::string, std::string>;
+
+/// Empty if the variable is not set.
+std::string environment_value(const char* name);
+
+/// $AWS_PROFILE, $AWS_DEFAULT_PROFILE or "default".
+std::string aws_profile_name();
+
+/// The profile's settings in a file that has profiles or shell variables.
+/// Throws `backup_error` if the file cannot be read.
+aws_settings read_aws_file(const std::string& path);
+
+/// The profile's settings in ~/.aws/credentials and ~/.aws/config, or in the
+/// files that the environment names instead. The first file prevails.
+aws_settings read_aws_profile();
+
+} // namespace covey::client

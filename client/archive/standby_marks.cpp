@@ -1,0 +1,122 @@
+#include "covey/client/archive/standby_marks.hpp"
+
+#include "covey/client/common/retries.hpp"
+#include "covey/core/base/parsing.hpp"
+
+namespace covey::client {
+
+std::string to_text(const standby_position& x) {
+  return std::to_string(x.number) + ' ' + std::to_string(x.time_ms)
+         + (x.is_partial ? " partial" : " whole");
+}
+
+standby_position parse_position(std::string_view text) {
+  auto number = [&text] {
+    return core::to_number<uint64_t>(core::take_word(text)).value_or(0);
+  };
+  return {number(), number(), core::take_word(text) != "whole", number(),
+          number()};
+}
+
+wire::FeedPage standby_marks::ask(uint32_t slot,
+                                  const wire::StandbyMark& request) {
+  struct reply {
+    errc code;
+    wire::ScanReply content;
+  };
+  wire::ScanRequest query;
+  query.set_slot(slot);
+  *query.mutable_mark() = request;
+  auto send = [&] {
+    auto promise = std::make_shared<std::promise<wire::ScanReply>>();
+    feed_queries::send(kv_, query, how_, [promise](wire::ScanReply&& x) {
+      promise->set_value(std::move(x));
+    });
+    auto content = promise->get_future().get();
+    return reply{static_cast<errc>(content.code()), content};
+  };
+  // The keyspace may have just been created or emptied.
+  auto page
+    = checked_reply(with_retries(send,
+                                 [](errc code) {
+                                   return is_transient(code)
+                                          || code == errc::unknown_keyspace;
+                                 })
+                      .content)
+        .feed();
+  if (page.first_slot() != slot || page.end_slot() == slot)
+    throw backup_error{"the partitions of keyspace " + how_.keyspace
+                       + " are changing"};
+  return page;
+}
+
+std::string standby_marks::leaderless_mark() const {
+  auto status = checked_reply(kv_.describe(how_));
+  const auto& marks = status.backup().standby_marks();
+  auto i = marks.find(how_.keyspace);
+  return i != marks.end() ? i->second : std::string{};
+}
+
+standby_marks::state standby_marks::read() {
+  state result;
+  seen_.clear();
+  if (is_linearizable_) {
+    result.keys = 0;
+    for (uint32_t slot = 0;
+         slot < core::slot_count && seen_.count(slot) == 0;) {
+      auto page = ask(slot, {});
+      seen_[std::exchange(slot, page.end_slot())] = page.mark();
+      *result.keys += page.keys();
+    }
+  } else {
+    seen_[0] = leaderless_mark();
+  }
+  // A partition that a split has added has no mark until the next point.
+  for (const auto& [slot, mark] : seen_) {
+    if (mark.empty())
+      continue;
+    auto x = parse_position(mark);
+    auto& earliest
+      = result.position ? *result.position : result.position.emplace(x);
+    x.is_partial = earliest.is_partial
+      = x.is_partial || earliest.is_partial || x.number != earliest.number;
+    if (x.number < earliest.number)
+      earliest = x;
+  }
+  return result;
+}
+
+void standby_marks::write(const std::optional<standby_position>& x,
+                          uint32_t token) {
+  wire::StandbyMark request;
+  request.set_writes(true);
+  request.set_standby(token);
+  // The random number tells this attempt from one that a disk has brought back.
+  if (x)
+    request.set_next(to_text(*x) + ' ' + std::to_string(x->cluster_id) + ' '
+                     + std::to_string(x->lasting_keys) + ' '
+                     + std::to_string(kv_.new_request_id().low));
+  auto require = [this](bool is_unchanged) {
+    if (!is_unchanged)
+      throw backup_error{"keyspace " + how_.keyspace
+                         + " has lost data while a point was being applied"};
+  };
+  auto old = std::exchange(seen_, {});
+  if (!is_linearizable_) {
+    require(leaderless_mark() == old[0]);
+    wire::StatusRequest update;
+    update.set_basic(true);
+    (*update.mutable_completed_backup()->mutable_standby_marks())[how_.keyspace]
+      = seen_[0] = request.next();
+    checked_reply(kv_.status(how_, std::move(update)));
+    return;
+  }
+  for (uint32_t slot = 0; slot < core::slot_count && seen_.count(slot) == 0;) {
+    request.set_expected(old[slot]);
+    auto page = ask(slot, request);
+    require(page.mark() == request.next());
+    seen_[std::exchange(slot, page.end_slot())] = page.mark();
+  }
+}
+
+} // namespace covey::client

@@ -1,0 +1,58 @@
+// Where a standby keeps the position of one keyspace
+// (docs/internals/format/backup.md#standby).
+
+#pragma once
+
+#include "covey/client/archive/keyspace_copy.hpp"
+
+namespace covey::client {
+
+struct standby_position {
+  /// Of the last point that was applied completely; 0: none.
+  uint64_t number = 0;
+  uint64_t time_ms = 0;
+  /// Some keys may be those of later points.
+  bool is_partial = true;
+  /// Of the primary; 0 if it is not known.
+  uint64_t cluster_id = 0;
+  /// Of a leaderless keyspace: the keys of the point that never expire.
+  uint64_t lasting_keys = 0;
+};
+
+/// Only the first three members, as a note has them.
+std::string to_text(const standby_position& x);
+standby_position parse_position(std::string_view text);
+
+/// A linearizable keyspace has a mark in each partition, so the marks go back
+/// with the data. That of a leaderless one is on every node. Failures throw
+/// `backup_error`.
+class standby_marks {
+public:
+  struct state {
+    /// The earliest of the marks. Nothing if there are none.
+    std::optional<standby_position> position;
+    /// Only of a linearizable keyspace.
+    std::optional<uint64_t> keys;
+  };
+
+  /// `how` names the keyspace.
+  standby_marks(client& kv, request_options how, bool is_linearizable)
+    : kv_(kv), how_(std::move(how)), is_linearizable_(is_linearizable) {}
+
+  state read();
+  /// Fails if the marks have changed since the last `read` or `write`. Without
+  /// a position, it removes them. `token` is the keyspace's option `standby`.
+  void write(const std::optional<standby_position>& x, uint32_t token);
+
+private:
+  wire::FeedPage ask(uint32_t slot, const wire::StandbyMark& request);
+  std::string leaderless_mark() const;
+
+  client& kv_;
+  request_options how_;
+  bool is_linearizable_;
+  /// By the first slot of the partition.
+  std::map<uint32_t, std::string> seen_;
+};
+
+} // namespace covey::client
