@@ -138,6 +138,9 @@ void standby_keyspace::read_position(const standby_poll& poll) {
   if (!has_marks_)
     return;
   auto stored = marks_.read();
+  // A removed leaderless keyspace of this name may have left its mark.
+  if (!has_data_)
+    stored.position.reset();
   if (!stored.position && is_from_note_) {
     // Some collections may have been replaced, so that no patch fits.
     position_.number = position_.is_partial ? 0 : position_.number;
