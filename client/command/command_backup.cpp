@@ -22,7 +22,8 @@ constexpr size_t max_chain = 50;
 /// Without a lock, a younger unfinished backup may still be running.
 constexpr std::time_t max_backup_duration_s = std::time_t{7} * 24 * 3600;
 
-std::string id_of_time(std::time_t unix_s = std::time(nullptr)) {
+std::string id_of_time(std::time_t unix_s
+                       = static_cast<std::time_t>(wall_clock_ms() / 1000)) {
   return core::utc_text(unix_s, "%Y-%m-%dT%H-%M-%SZ");
 }
 
@@ -232,6 +233,10 @@ void backup_run::run() {
   add_description(opts_, kv_, status, manifest_);
   remove_leftovers();
   check_owner(location_, owner_of_backups(location_), status, manifest_.only);
+  // An ID has whole seconds, and must not date the backup before older points.
+  if (points.point.number != 0)
+    std::this_thread::sleep_for(
+      std::chrono::milliseconds{1000 - wall_clock_ms() % 1000});
   find_base(location_.backups());
   auto folder = store_.stage(manifest_.id);
   try {
