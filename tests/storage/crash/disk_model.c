@@ -132,15 +132,27 @@ static void sync_file(const char* path, ino_t inode, int whole) {
   pthread_mutex_unlock(lock);
 }
 
-/* Frees the files of a replaced listing that have been removed. Closes it. */
-static void release_removed_files(int listing) {
+static int is_listed(ino_t directory, ino_t file) {
+  FILE* in = fdopen(open_in(names, name_of(directory).text, O_RDONLY), "r");
+  require(in != NULL, "read a listing");
+  int found = 0;
+  for (unsigned long long x; !found && fscanf(in, "%llu %*[^\n]", &x) == 1;)
+    found = x == file;
+  fclose(in);
+  return found;
+}
+
+/* Frees the files of a replaced listing that have been removed. Closes it. A file
+   that another thread has removed during the sync is still in the new listing. */
+static void release_removed_files(int listing, ino_t directory) {
   FILE* in = fdopen(listing, "r");
   require(in != NULL, "read a listing");
   for (unsigned long long inode; fscanf(in, "%llu %*[^\n]", &inode) == 1;) {
     struct name name = name_of(inode);
     pthread_mutex_t* lock = lock_file(inode);
     struct stat info;
-    if (fstatat(pins, name.text, &info, 0) == 0 && info.st_nlink == 1) {
+    if (fstatat(pins, name.text, &info, 0) == 0 && info.st_nlink == 1
+        && !is_listed(directory, inode)) {
       unlinkat(data, name.text, 0);
       unlinkat(dirty, name.text, 0);
       unlinkat(pins, name.text, 0);
@@ -169,7 +181,7 @@ static void sync_directory(const char* path, ino_t inode) {
             && renameat(model, "next", names, name_of(inode).text) == 0,
           "write a listing");
   if (replaced >= 0)
-    release_removed_files(replaced);
+    release_removed_files(replaced, inode);
   pthread_mutex_unlock(&names_lock);
 }
 
