@@ -102,6 +102,8 @@ void faults::inflict(kind what, host n) {
       split_network();
       break;
     case kind::nearly_full:
+      if (!cluster_.has_disk(n))
+        return;
       nearly_full_.insert(n);
       cluster_.disk(n).capacity = 0;
       cluster_.disk(n).reserve = UINT64_MAX;

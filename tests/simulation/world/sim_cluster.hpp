@@ -159,6 +159,10 @@ public:
   void fail_commits(host n, uint32_t count);
   void fail_reads(host n, uint32_t count);
   void fill_disk(host n, bool full);
+  /// False for a new node until it has been admitted.
+  bool has_disk(host n) const {
+    return nodes_[n].disk != nullptr;
+  }
   /// The disk is where a test sets a capacity; it outlasts restarts.
   storage::memory_disk& disk(host n) {
     return *nodes_[n].disk;
