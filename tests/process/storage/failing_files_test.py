@@ -14,10 +14,10 @@ REBUILD_SECONDS = 120
 
 
 class FailingFilesTest(ProcessTest):
-    def start(self, **knobs: str) -> Cluster:
+    def start(self, knobs: dict[str, str] | None = None) -> Cluster:
         """Three nodes that have a key; n1 is stopped."""
         keyspaces = {"default": {"policy": "linearizable", "partitions": 2}}
-        cluster: Cluster = self.start_cluster(3, keyspaces, **knobs)
+        cluster: Cluster = self.start_cluster(3, keyspaces, knobs)
         self.done(cluster.covey("may-stop", "n1", "--wait-s", START_SECONDS))
         self.done(cluster.covey("put", "key", "value"))
         cluster["n1"].terminate()
@@ -51,7 +51,7 @@ class FailingFilesTest(ProcessTest):
         wait_until(lambda: cluster.covey("get", "key").out == b"value", START_SECONDS, "a read")
 
     def test_an_unreadable_table_is_reported_and_rebuilt_once_it_is_no_last_copy(self) -> None:
-        cluster = self.start(**{"storage.linearizable-runs": "false"})
+        cluster = self.start({"storage.linearizable-runs": "false"})
         cluster["n3"].terminate()
         n1 = cluster["n1"]
         n1.knobs["http.port"] = PORT_POOL.take()
