@@ -179,9 +179,9 @@ test-guarantees: setup-all configure ## Test the documented guarantees that test
 	@$(call run_tests,release,guarantees,4)
 
 .PHONY: test-rollback
-test-rollback: setup-all build ## Upgrade from the last release, roll back, and finish the upgrade
-	@ctest --test-dir build/release --tests-regex '^process[.](release_from_git_history|rollback)$$' \
-	  --output-on-failure --no-tests=error
+test-rollback: setup-all build ## Upgrade from the last release, roll back, and do a year's chores (needs root)
+	@ctest --test-dir build/release --tests-regex '^process[.](release_from_git_history|rollback|chores)$$' \
+	  --parallel 2 --output-on-failure --no-tests=error
 
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release

@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include "covey/core/flow/hot_keys.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <caf/node_id.hpp>
@@ -21,7 +20,6 @@ struct change_terms {
 };
 
 struct traffic_query {
-  size_t max_hot_keys = 0;
   size_t max_clients = 0;
 };
 
@@ -31,9 +29,8 @@ struct client_summary {
   caf::node_id process;
 };
 
-/// The most requested keys and the busiest clients, in descending order.
+/// The busiest clients of all workers, in descending order.
 struct traffic_report {
-  std::vector<core::hot_keys::found> hot_keys;
   std::vector<client_summary> clients;
 };
 

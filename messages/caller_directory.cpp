@@ -1,5 +1,6 @@
 #include "covey/messages/caller_directory.hpp"
 
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/random_node_id.hpp"
 
 #include <caf/actor_system.hpp>
@@ -108,6 +109,11 @@ uint64_t caller_directory::add(connection x) {
   auto differs = known != processes_.end()
                  && !(who.is_node() && known->second.identity->who.is_node())
                  && !(known->second.identity->who.transport == who.transport);
+  // A revoked certificate must not share the rights of its successor.
+  if (known != processes_.end() && policy_->enforced
+      && known->second.identity->who.transport.serial != who.transport.serial
+      && core::is_revoked(*policy_, who.transport.name, who.transport.serial))
+    return 0;
   auto is_impostor = differs || (is_id_of_node(x.process) && !who.is_node());
   auto is_anonymous = [](const core::credentials& of) {
     return of.transport.what == core::transport_identity::kind::anonymous;

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/execution_times.hpp"
 #include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/base/shared_bytes.hpp"
@@ -291,6 +292,8 @@ struct client_answer {
   bool is_in_order = false;
   /// Counts the values among the answers that the node has in memory.
   core::answer_charge charge;
+  /// A request that is not a pipeline is the call 0.
+  core::execution_times execution;
 
   request_failure failure() const {
     return request_failure::from_payload(code, maybe_written, text);

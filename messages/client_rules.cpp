@@ -57,8 +57,9 @@ std::string refusal(const caller& by, const wire::StatusRequest& in) {
   // backup may send it.
   if (in.has_completed_backup() && in.completed_backup().cluster_id() == 0)
     return refusal(by, keyspace_right::read, core::all_keyspaces);
-  return refusal(by, in.basic() && !in.clients() ? cluster_role::none
-                                                 : cluster_role::monitor);
+  return refusal(by, in.basic() && !in.clients() && !in.top()
+                       ? cluster_role::none
+                       : cluster_role::monitor);
 }
 
 std::string refusal(const caller& by, const wire::RingRequest& in) {

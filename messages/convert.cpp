@@ -276,6 +276,7 @@ client_answer from_wire(const wire::PutReply& reply) {
   a.homes = reply.homes();
   a.context = reply.context();
   a.reply = reply.reply();
+  a.execution.usual_ns = reply.execution_ns();
   return a;
 }
 
@@ -291,6 +292,7 @@ void to_wire(const client_answer& a, const core::epoch_id& epoch,
   out.set_context(a.context);
   out.set_homes(a.homes);
   out.mutable_reply()->assign(a.reply.view());
+  out.set_execution_ns(a.execution.usual_ns);
   if (a.written)
     write_version(a.written, *out.mutable_version());
   if (a.outcome)

@@ -322,8 +322,6 @@ using admin_actor = caf::typed_actor<
   caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>,
   caf::replies_to<wire::MoveRateRequest>::with<wire::MoveRateReply>,
   caf::reacts_to<liveness_atom, liveness_ptr>,
-  // The gateways, whenever they start.
-  caf::reacts_to<worker_actors>,
   // Sent by the anti-entropy actor whenever it starts.
   caf::reacts_to<repair_atom, anti_entropy_actor>,
   // Likewise by the surveyor.

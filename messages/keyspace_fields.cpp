@@ -110,4 +110,25 @@ bool set_option(Message& out, const core::keyspace_option& option,
   return true;
 }
 
+std::map<std::string, std::string>
+options_for_port(const wire::KeyspaceRequest& in) {
+  std::map<std::string, std::string> result;
+  // Only leaderless keyspaces have these options.
+  if (in.serves().empty() || in.read_level() != 0 || in.write_level() != 0
+      || in.quorum() != 0)
+    return result;
+  auto is_cache = in.serves() == "memcached"
+                  && (in.replication().empty() || in.replication() == "1"
+                      || in.cache_mb() != 0);
+  if (in.policy().empty())
+    result["policy"] = is_cache ? "cache" : "linearizable";
+  if (in.serves() == "dynamodb" && !in.ordered()
+      && (in.policy().empty() || in.policy() == "linearizable")) {
+    result["ordered"] = "on";
+    if (in.splits().empty())
+      result["splits"] = "auto";
+  }
+  return result;
+}
+
 } // namespace covey

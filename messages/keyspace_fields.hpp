@@ -33,4 +33,9 @@ Json options_json(const wire::KeyspaceStatus& in, bool quotas = false) {
   return result;
 }
 
+/// The options, by key, that a new keyspace needs for the port that it serves,
+/// as far as the request leaves them open.
+std::map<std::string, std::string>
+options_for_port(const wire::KeyspaceRequest& in);
+
 } // namespace covey

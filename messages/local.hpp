@@ -64,7 +64,8 @@ struct replica_answer {
   // committed only: the version that the put was given.
   core::dot dot;
   /// With ballot_too_low: the ballot to exceed. With a page for a repair: the
-  /// purge watermark of its slot.
+  /// purge watermark of its slot. With a cache's reply to a command: the
+  /// microseconds for which it has run.
   uint64_t stamp = 0;
   /// digest: core::version_hash of the record.
   uint64_t digest = 0;

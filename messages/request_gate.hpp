@@ -44,8 +44,6 @@ public:
   virtual void finish(const request_reservation& held, client_answer& response,
                       uint64_t now_us)
     = 0;
-  /// Counts a call that shares another's request for the hot keys.
-  virtual void note_key(uint32_t keyspace, std::string_view key) = 0;
 };
 
 } // namespace covey

@@ -2,18 +2,23 @@
 
 #include "covey/core/base/utc_text.hpp"
 
+#include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/dist_sink.h>
-#include <spdlog/sinks/stdout_color_sinks.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/sink.h>
 #include <spdlog/spdlog.h>
 
-#include <exception>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <fcntl.h>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 #include <nlohmann/json.hpp>
+#include <poll.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <utility>
 
 namespace covey::runtime {
@@ -57,28 +62,87 @@ public:
   }
 };
 
+std::unique_ptr<spdlog::formatter> formatter_for(log_format format) {
+  if (format == log_format::json)
+    return std::make_unique<json_formatter>();
+  return std::make_unique<spdlog::pattern_formatter>(pattern);
+}
+
+std::string formatted_line(spdlog::formatter& formatter,
+                           const spdlog::details::log_msg& x) {
+  spdlog::memory_buf_t text;
+  formatter.format(x, text);
+  return {text.data(), text.size()};
+}
+
+const char* terminal_colour(spdlog::level::level_enum level) {
+  if (level >= spdlog::level::err)
+    return "\033[31m\033[1m";
+  if (level == spdlog::level::warn)
+    return "\033[33m\033[1m";
+  return level == spdlog::level::info ? "\033[32m" : "\033[36m";
+}
+
+class queue_sink final : public spdlog::sinks::sink {
+public:
+  queue_sink(std::shared_ptr<log_queue> queue, log_format format,
+             bool has_colours)
+    : queue_(std::move(queue)), formatter_(formatter_for(format)),
+      has_colours_(has_colours) {}
+
+  void log(const spdlog::details::log_msg& x) override {
+    std::lock_guard<std::mutex> guard{mutex_};
+    auto line = formatted_line(*formatter_, x);
+    if (has_colours_ && x.color_range_start < x.color_range_end)
+      line.insert(x.color_range_end, "\033[m")
+        .insert(x.color_range_start, terminal_colour(x.level));
+    queue_->push(std::move(line), x.level >= spdlog::level::err);
+  }
+  void flush() override {
+    queue_->settle();
+  }
+  /// log.format alone decides the format.
+  void set_pattern(const std::string&) override {}
+  void set_formatter(std::unique_ptr<spdlog::formatter>) override {}
+
+private:
+  std::shared_ptr<log_queue> queue_;
+  /// Guards the formatter, which caches the time.
+  std::mutex mutex_;
+  std::unique_ptr<spdlog::formatter> formatter_;
+  bool has_colours_;
+};
+
 /// Where the lines of one log go.
 struct destination {
   /// Empty for `standard_stream`.
   std::string file;
-  spdlog::sink_ptr standard_stream;
-  std::unique_ptr<spdlog::formatter> formatter;
+  int standard_stream = STDERR_FILENO;
   /// Of a new file. The process's umask suits only the store's files.
   mode_t mode = 0;
-  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks
-    = std::make_shared<spdlog::sinks::dist_sink_mt>();
-  std::shared_ptr<spdlog::logger> logger{};
+  /// Null if the log is off.
+  std::shared_ptr<log_queue> queue{};
 
-  /// Throws if the file cannot be written.
-  void open() const {
-    auto is_new = !file.empty() && !std::filesystem::exists(file);
-    auto sink = file.empty()
-                  ? standard_stream
-                  : std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-    sink->set_formatter(formatter->clone());
-    if (is_new)
-      ::chmod(file.c_str(), mode);
-    sinks->set_sinks({std::move(sink)});
+  /// Returns the descriptor, or -1 and errno. Does not wait for a FIFO's
+  /// reader.
+  int open() const {
+    if (file.empty())
+      return standard_stream;
+    std::error_code ignored;
+    auto is_new = !std::filesystem::exists(file, ignored);
+    std::filesystem::create_directories(
+      std::filesystem::path{file}.parent_path(), ignored);
+    constexpr int flags = O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK;
+    auto result = ::open(file.c_str(), O_WRONLY | flags, mode);
+    if (result < 0 && errno == ENXIO)
+      result = ::open(file.c_str(), O_RDWR | flags, mode);
+    if (result >= 0 && is_new)
+      ::fchmod(result, mode);
+    return result;
+  }
+
+  uint64_t dropped() const {
+    return queue ? queue->dropped() : 0;
   }
 };
 destination ordinary_destination;
@@ -92,18 +156,16 @@ mode_t mode_of_new_files() {
 
 /// Returns an error, or else replaces `current`.
 std::string start_destination(const char* setting, destination next,
+                              log_queue::notice make_notice,
                               destination& current) {
   auto label = setting + (" = \"" + next.file) + "\" ";
   if (std::error_code ignored;
       std::filesystem::is_directory(next.file, ignored))
     return label + "is a directory: specify a file";
-  try {
-    next.open();
-  } catch (const std::exception& e) {
-    return label + "cannot be written: " + e.what();
-  }
-  next.logger = std::make_shared<spdlog::logger>("covey", next.sinks);
-  next.logger->flush_on(spdlog::level::info);
+  auto descriptor = next.open();
+  if (descriptor < 0)
+    return label + "cannot be written: " + std::strerror(errno);
+  next.queue = std::make_shared<log_queue>(descriptor, std::move(make_notice));
   current = std::move(next);
   return {};
 }
@@ -111,14 +173,27 @@ std::string start_destination(const char* setting, destination next,
 void reopen_destination(const char* name, const destination& x) {
   if (x.file.empty())
     return;
-  try {
-    x.open();
-    spdlog::info("node: reopened the {} file", name);
-  } catch (const std::exception& e) {
+  auto descriptor = x.open();
+  if (descriptor < 0) {
     spdlog::error(
       "node: cannot reopen the {} file; still writing to the old file: {}",
-      name, e.what());
+      name, std::strerror(errno));
+    return;
   }
+  x.queue->redirect(descriptor);
+  spdlog::info("node: reopened the {} file", name);
+}
+
+/// Returns whether there was anything to warn of.
+bool warn_of_audit_losses() {
+  static std::atomic<uint64_t> reported{0};
+  auto dropped = audit_destination.dropped();
+  auto before = reported.exchange(dropped);
+  if (dropped > before)
+    spdlog::warn("node: dropped {} lines of the audit log; check its disk or "
+                 "the program that reads it",
+                 dropped - before);
+  return dropped > before;
 }
 
 } // namespace
@@ -142,37 +217,76 @@ void json_line::add(const char* name, uint64_t value) {
 
 std::string start_logging(log_level level, const std::string& file,
                           log_format format) {
-  destination next{
-    file, std::make_shared<spdlog::sinks::stderr_color_sink_mt>(),
-    std::make_unique<spdlog::pattern_formatter>(pattern), mode_of_new_files()};
-  if (format == log_format::json)
-    next.formatter = std::make_unique<json_formatter>();
+  auto make_notice = [format](uint64_t dropped) {
+    auto text
+      = fmt::format("node: dropped {} lines of this log here; check its "
+                    "disk or the program that reads it",
+                    dropped);
+    return formatted_line(*formatter_for(format),
+                          {"covey", spdlog::level::warn, text});
+  };
   auto error
-    = start_destination("log.file", std::move(next), ordinary_destination);
-  if (error.empty()) {
-    ordinary_destination.logger->set_level(to_spdlog(level));
-    spdlog::set_default_logger(ordinary_destination.logger);
-  }
-  return error;
+    = start_destination("log.file", {file, STDERR_FILENO, mode_of_new_files()},
+                        make_notice, ordinary_destination);
+  if (!error.empty())
+    return error;
+  auto has_colours = file.empty() && ::isatty(STDERR_FILENO) == 1
+                     && spdlog::details::os::is_color_terminal();
+  auto logger = std::make_shared<spdlog::logger>(
+    "covey", std::make_shared<queue_sink>(ordinary_destination.queue, format,
+                                          has_colours));
+  logger->flush_on(spdlog::level::info);
+  logger->set_level(to_spdlog(level));
+  spdlog::set_default_logger(std::move(logger));
+  return {};
 }
 
-std::string start_audit_log(const std::string& file) {
-  return start_destination("log.audit-file",
-                           {file == "-" ? "" : file,
-                            std::make_shared<spdlog::sinks::stdout_sink_mt>(),
-                            std::make_unique<spdlog::pattern_formatter>("%v"),
-                            mode_of_new_files() & 0640},
-                           audit_destination);
+std::string open_audit_file(const std::string& file,
+                            log_queue::notice make_notice) {
+  return start_destination(
+    "log.audit-file",
+    {file == "-" ? "" : file, STDOUT_FILENO, mode_of_new_files() & 0640},
+    std::move(make_notice), audit_destination);
 }
 
 void write_audit_line(const std::string& line) {
-  if (audit_destination.logger)
-    audit_destination.logger->info("{}", line);
+  if (!audit_destination.queue)
+    return;
+  audit_destination.queue->push(line + '\n');
+  audit_destination.queue->settle();
 }
 
 void reopen_log() {
   reopen_destination("log", ordinary_destination);
   reopen_destination("audit log", audit_destination);
+}
+
+log_losses dropped_log_lines() {
+  return {ordinary_destination.dropped(), audit_destination.dropped()};
+}
+
+void report_audit_losses() {
+  static std::chrono::steady_clock::time_point next;
+  if (auto now = std::chrono::steady_clock::now();
+      now >= next && warn_of_audit_losses())
+    next = now + std::chrono::minutes{1};
+}
+
+void drain_logs() {
+  if (audit_destination.queue)
+    audit_destination.queue->drain();
+  warn_of_audit_losses();
+  if (ordinary_destination.queue)
+    ordinary_destination.queue->drain();
+}
+
+void print_unless_stalled(std::FILE* stream, const char* text) {
+  constexpr int patience_ms = 1'000;
+  pollfd writable{::fileno(stream), POLLOUT, 0};
+  if (::poll(&writable, 1, patience_ms) != 1)
+    return;
+  std::fputs(text, stream);
+  std::fflush(stream);
 }
 
 } // namespace covey::runtime

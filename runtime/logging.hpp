@@ -2,7 +2,10 @@
 
 #pragma once
 
+#include "covey/runtime/log_queue.hpp"
+
 #include <cstdint>
+#include <cstdio>
 #include <string>
 
 namespace covey::runtime {
@@ -31,21 +34,39 @@ private:
 
 /// Points spdlog's default logger at `file`, or at stderr (coloured if that is
 /// a terminal) if `file` is empty. Replaces what an earlier call set up. Lines
-/// are `2024-05-01T12:00:00.000+00:00 info the sentence`; those of level info
-/// and above are out when the call that logs them returns.
+/// are `2024-05-01T12:00:00.000+00:00 info the sentence`; they pass through a
+/// `log_queue`, which those of level info and above also settle.
 /// Returns an empty string, or one line saying why `file` cannot be written;
-/// the logger is unchanged then. Never throws; a full disk later costs lines
-/// of the log, and says so on stderr.
+/// the logger is unchanged then. Throws as `log_queue` does.
 std::string start_logging(log_level level, const std::string& file,
                           log_format format = log_format::text);
 
 /// The same for the audit log. `file` is "-" for stdout.
-std::string start_audit_log(const std::string& file);
-/// The line is written when this returns. Does nothing without an audit log.
+std::string open_audit_file(const std::string& file,
+                            log_queue::notice make_notice);
+/// Queues and settles the line. Does nothing without an audit log.
 void write_audit_line(const std::string& line);
 
 /// Opens the files of both logs again, for log rotation. A log keeps its old
 /// file if that fails.
 void reopen_log();
+
+/// The lines that each log has dropped since it was started.
+struct log_losses {
+  uint64_t ordinary = 0;
+  uint64_t audit = 0;
+};
+log_losses dropped_log_lines();
+
+/// Warns in the ordinary log if the audit log has dropped further lines, at
+/// most once a minute. Call it about once a second.
+void report_audit_losses();
+
+/// Call before the process ends; see `log_queue::drain`.
+void drain_logs();
+
+/// Prints a short text to stdout or stderr, unless the stream takes nothing for
+/// a second. Allocates no memory.
+void print_unless_stalled(std::FILE* stream, const char* text);
 
 } // namespace covey::runtime

@@ -4,6 +4,7 @@
 #include "covey/messages/fatal_signals.hpp"
 #include "covey/messages/network/socket.hpp"
 #include "covey/runtime/allocator_watch.hpp"
+#include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/config/config.hpp"
 #include "covey/runtime/disk_repair.hpp"
 #include "covey/runtime/heap_offsets.hpp"
@@ -56,17 +57,39 @@ std::atomic<bool> disk_lost{false};
 std::atomic<bool> removed{false};
 std::atomic<bool> removed_before_start{false};
 
+constexpr const char* no_thread
+  = "cannot create a thread; raise the process limits (ulimit -u, ulimit -v)";
+
+/// Empty if both logs have started.
+failure start_logs(const covey::runtime::node_config& config) {
+  const auto& log = config.log;
+  try {
+    auto error = covey::runtime::start_logging(log.level, log.file, log.format);
+    if (error.empty() && !log.audit_file.empty())
+      error = covey::runtime::start_audit_log(log.audit_file, config.node.name);
+    return error;
+  } catch (const std::system_error&) {
+    return {failure_kind::passing, no_thread};
+  }
+}
+
+/// Before the process ends or executes itself again.
+void finish_logs() {
+  covey::runtime::write_audit_summaries(true);
+  covey::runtime::drain_logs();
+}
+
 [[noreturn]] void give_up(const std::string& why) {
   spdlog::critical("node: exiting after a fatal error: {}", why);
-  spdlog::default_logger()->flush();
+  finish_logs();
   _exit(exit_crashed);
 }
 
 /// Without memory there is no log.
 [[noreturn]] void end_without_memory() {
-  std::fputs("coveyd: out of memory: free some memory or raise the process "
-             "limits, then restart the node\n",
-             stderr);
+  covey::runtime::print_unless_stalled(
+    stderr, "coveyd: out of memory: free some memory or raise the process "
+            "limits, then restart the node\n");
   _exit(exit_crashed);
 }
 
@@ -78,8 +101,7 @@ std::atomic<bool> removed_before_start{false};
       std::rethrow_exception(error);
   } catch (const std::system_error& error) {
     if (error.code() == std::errc::resource_unavailable_try_again)
-      give_up("cannot create a thread; raise the process limits (ulimit -u, "
-              "ulimit -v)");
+      give_up(no_thread);
   } catch (...) {
   }
   std::abort();
@@ -126,7 +148,7 @@ bool wait_for(std::chrono::milliseconds time) {
 
 /// The same process begins anew, without what CAF would not let go of.
 [[noreturn]] void start_anew(char** arguments) {
-  spdlog::default_logger()->flush();
+  finish_logs();
   ::close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
   ::execv("/proc/self/exe", arguments);
   give_up("cannot re-execute coveyd; restart the node");
@@ -134,7 +156,9 @@ bool wait_for(std::chrono::milliseconds time) {
 
 /// The exit code says whether starting again can help.
 int fail(const failure& error) {
-  std::fprintf(stderr, "coveyd: %s\n", advise(error).c_str());
+  finish_logs();
+  covey::runtime::print_unless_stalled(
+    stderr, ("coveyd: " + advise(error) + '\n').c_str());
   return error.kind == failure_kind::passing ? exit_crashed : 1;
 }
 
@@ -171,6 +195,9 @@ sequel wait_for_end(const covey::runtime::node_config& config,
   for (;;) {
     auto signal = sigtimedwait(&signals, nullptr, &check_period);
     if (signal < 0) {
+      covey::runtime::write_audit_summaries();
+      covey::runtime::report_audit_losses();
+      node.set_log_losses(covey::runtime::dropped_log_lines());
       if (errno == EAGAIN && repair.check(node))
         return sequel::restart;
       continue;
@@ -202,6 +229,9 @@ void let_next_signal_kill() {
 }
 
 void announce_ready(const covey::runtime::node_config& config, uint64_t run) {
+  auto ports = covey::runtime::open_ports(config);
+  spdlog::info("node {} listens on {}", config.node.name,
+               covey::runtime::ports_summary(ports));
   spdlog::info("node {} of cluster {} is ready at {}:{}, run {}",
                config.node.name, config.epoch.cluster, config.node.address,
                covey::runtime::announced_port(config.node), run);
@@ -209,8 +239,8 @@ void announce_ready(const covey::runtime::node_config& config, uint64_t run) {
   if (config.has_file || config.log.format == covey::runtime::log_format::json
       || config.log.audit_file == "-")
     return;
-  std::fputs(covey::runtime::welcome_text(config).c_str(), stdout);
-  std::fflush(stdout);
+  covey::runtime::print_unless_stalled(
+    stdout, covey::runtime::welcome_text(config, ports).c_str());
 }
 
 /// A shutdown that hangs is a failure, and is reported as one.
@@ -302,14 +332,16 @@ int main(int argc, char** argv) {
     return 0;
   }
   const auto& config = *parsed.config;
-  auto error = covey::runtime::start_logging(config.log.level, config.log.file,
-                                             config.log.format);
-  if (error.empty() && !config.log.audit_file.empty())
-    error = covey::runtime::start_audit_log(config.log.audit_file);
-  if (!error.empty())
+  std::at_quick_exit(finish_logs);
+  if (parsed.verify)
+    return covey::runtime::check_store(config);
+  if (auto error = start_logs(config); !error.empty())
     return fail(error);
   // What the engine stores is for its owner alone, wherever the directory is.
   ::umask(0077);
-  return parsed.verify ? covey::runtime::check_store(config)
-                       : run(config, argv);
+  for (const auto& line : config.warnings)
+    spdlog::warn("node: {}", line);
+  auto code = run(config, argv);
+  finish_logs();
+  return code;
 }

@@ -8,11 +8,13 @@
 #include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/config/config_memory.hpp"
 #include "covey/runtime/config/ignored_settings.hpp"
+#include "covey/runtime/config/live_settings.hpp"
 #include "covey/runtime/dynamodb/dynamodb_port.hpp"
 #include "covey/runtime/few_threads.hpp"
 #include "covey/runtime/http/operator_port.hpp"
 #include "covey/runtime/memcached/memcached_port.hpp"
 #include "covey/runtime/node_clocks.hpp"
+#include "covey/runtime/port_opening.hpp"
 #include "covey/runtime/process_time.hpp"
 #include "covey/runtime/redis/redis_port.hpp"
 #include "covey/runtime/security.hpp"
@@ -86,15 +88,11 @@ void plan_memory_of(node_config& config, const core::epoch& epoch) {
 }
 
 void attach_audit_log(node_context& node) {
-  node.hooks.on_audit =
-    [log = std::make_shared<audit_log>(node.me().name)](const audit_entry& x) {
-      if (auto line = log->line_for(x, wall_us()); !line.empty())
-        write_audit_line(line);
-    };
+  node.hooks.on_audit = write_audit;
   node.cluster.callers.on_certificate
     = [write = node.hooks.on_audit](const caller& x) {
-        write({audit_entry::kind::login, "native", x.who.name(), x.address,
-               "certificate"});
+        write(certificate_login("native", x.who.transport, x.address,
+                                x.policy.get()));
       };
 }
 
@@ -161,6 +159,8 @@ struct node::impl {
   std::optional<bool> clean;
 
   void start_actors(node_events events, const stored_version& stored);
+  /// Call it while the ports are still in this object.
+  void attach_live_settings(wiring_options& options);
   uint64_t seed_hash() const {
     return config.seed_hash.value_or(core::epoch_hash(config.epoch));
   }
@@ -220,6 +220,42 @@ caf::strong_actor_ptr node::impl::child(const std::string& name) {
   std::lock_guard<std::mutex> guard{children_mutex};
   auto i = children.find(name);
   return i != children.end() ? i->second : nullptr;
+}
+
+void node::impl::attach_live_settings(wiring_options& options) {
+  // The brokers own the ports, whose sockets close with them.
+  std::map<std::string, std::weak_ptr<const port_config>> ports{
+    {"redis", redis_settings}};
+  for (const auto& port : basic_ports)
+    ports[port->protocol] = port;
+  auto pass_on = [options, ports, redis = std::weak_ptr{redis_settings},
+                  log = context->log](const node_config& now) {
+    store_live_values(now, options);
+    auto to_port = [&ports](const char* protocol, const auto& section) {
+      if (auto i = ports.find(protocol); i != ports.end())
+        if (auto port = i->second.lock())
+          store_live_values(section, *port);
+    };
+    to_port("redis", now.redis);
+    if (auto port = redis.lock())
+      port->slowlog_us.store(now.redis.slowlog_us);
+    to_port("memcached", now.memcached);
+    to_port("dynamodb", now.dynamodb);
+    auto level = static_cast<spdlog::level::level_enum>(now.log.level);
+    spdlog::set_level(level);
+    log->set_level(level);
+  };
+  auto settings = std::make_shared<live_settings>(config, std::move(pass_on));
+  settings->adopt(first_epoch->settings);
+  context->hooks.on_settings = [settings](const core::cluster_settings& x) {
+    settings->adopt(x);
+  };
+  options.admin.check_settings = [settings](const core::cluster_settings& x) {
+    return settings->check(x);
+  };
+  options.admin.list_settings = [settings](wire::StatusReply& out) {
+    settings->list(out);
+  };
 }
 
 void node::impl::start_actors(node_events events,
@@ -293,7 +329,8 @@ void node::impl::start_actors(node_events events,
                                        : removal::before_start);
   };
   auto options = wiring_of(config);
-  wire_security(tls, *context, options);
+  attach_live_settings(options);
+  wire_security(tls, config, *context, options);
   options.loops = workers->loops();
   options.latencies = latencies.at("native");
   options.shard.engine = &directory->engine();
@@ -330,13 +367,14 @@ void node::impl::start_actors(node_events events,
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
   if (redis_settings) {
-    redis_settings->tls = tls;
+    redis_settings->tls
+      = port_tls(tls, config.security, redis_settings->protocol);
     redis_settings->latencies = latencies.at(redis_settings->protocol);
     redis_settings->clients = options.gateway.clients;
     options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
   }
   for (auto& port : std::exchange(basic_ports, {})) {
-    port->tls = tls;
+    port->tls = port_tls(tls, config.security, port->protocol);
     port->latencies = latencies.at(port->protocol);
     port->clients = options.gateway.clients;
     options.ports.push_back(std::move(port));
@@ -370,7 +408,7 @@ void node::impl::start_actors(node_events events,
 bool node::impl::publish(storage::failure& error) {
   const auto& at = config.node;
   network::middleman_config doors;
-  doors.tls = tls;
+  doors.tls = port_tls(tls, config.security, "native");
   doors.callers = {context, &context->cluster.callers};
   doors.login_timeout = config.security.login_timeout;
   // Far more than what sessions and links let wait: this is for those who send
@@ -528,8 +566,8 @@ void node::stop() {
   x.context.reset();
   x.sys.reset();
   // Every actor that held a session of the engine is gone by now.
-  note_older_format(x.directory->engine(), x.config, x.seed_hash(),
-                    *x.first_epoch);
+  note_epoch_at_stop(x.directory->engine(), x.config, x.seed_hash(),
+                     *x.first_epoch);
   auto end_ms = steady_ms() + max_write_out_ms;
   auto has_time = [end_ms] {
     return steady_ms() < end_ms;
@@ -549,6 +587,11 @@ void node::reload_users() const {
 
 void node::set_disk_failing(bool is_failing) {
   impl_->context->worker.counters.disk_failing = is_failing ? 1 : 0;
+}
+
+void node::set_log_losses(const log_losses& x) {
+  impl_->context->worker.counters.dropped_log_lines = x.ordinary;
+  impl_->context->worker.counters.dropped_audit_lines = x.audit;
 }
 
 uint64_t node::undelivered_writes() const {

@@ -51,6 +51,8 @@ public:
 
   /// For the health checks and the statistics.
   void set_disk_failing(bool is_failing);
+  /// For the statistics.
+  void set_log_losses(const log_losses& x);
   /// The hints and repair marks for writes that other replicas have missed.
   uint64_t undelivered_writes() const;
   /// The configuration that the node was started with, but the newest epoch.

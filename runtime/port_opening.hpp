@@ -9,6 +9,14 @@
 
 namespace covey::runtime {
 
+/// The settings of a port's section that can change while the port serves.
+template <class Section>
+void store_live_values(const Section& at, const port_config& out) {
+  out.max_clients.store(at.clients);
+  out.idle_ms.store(
+    static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count()));
+}
+
 /// `at` is the port's section of `config`. Sets what all protocols have in
 /// common, or returns false and sets `error`.
 template <class Section>
@@ -23,11 +31,9 @@ bool open_port_socket(const node_config& config, const Section& at,
   out.socket = *socket;
   out.socket_owner.emplace(*socket);
   out.client_answer_bytes = config.limits.client_answer_mb << 20;
-  out.max_clients = at.clients;
+  store_live_values(at, out);
   out.connection_group = config.runtime.connection_group;
   out.login_timeout = config.security.login_timeout;
-  out.idle_ms
-    = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
   return true;
 }
 

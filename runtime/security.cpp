@@ -2,11 +2,27 @@
 
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/password.hpp"
+#include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/wiring.hpp"
 
 #include <random>
+#include <string_view>
 
 namespace covey::runtime {
+
+namespace {
+
+/// The address under which clients verify the node's certificate. Empty if the
+/// node has only the native port, whose clients verify no names.
+std::string host_for_clients(const node_config& config) {
+  if (config.redis.port != 0 && !config.redis.announce_address.empty())
+    return config.redis.announce_address;
+  auto has_port = config.redis.port != 0 || config.memcached.port != 0
+                  || config.dynamodb.port != 0;
+  return has_port ? config.node.address : std::string{};
+}
+
+} // namespace
 
 network::tls_context_ptr tls_context_of(const security_section& settings,
                                         network::tls_context::warning warn) {
@@ -14,6 +30,18 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
     {settings.certificate, settings.key, settings.ca_file},
     network::tls_role::node, std::move(warn),
     {settings.tls, settings.client_certificate});
+}
+
+network::tls_context_ptr port_tls(const network::tls_context_ptr& tls,
+                                  const security_section& settings,
+                                  const char* port) {
+  if (!tls)
+    return nullptr;
+  auto audit = [port](const std::string& address, const std::string& reason) {
+    write_audit({audit_entry::kind::failed_login, port, {}, address, reason});
+  };
+  return tls->for_port(
+    {settings.allow_tls12 && std::string_view{port} != "native", audit});
 }
 
 bool can_enforce(const core::epoch& epoch, const security_section& settings,
@@ -29,7 +57,8 @@ bool can_enforce(const core::epoch& epoch, const security_section& settings,
 }
 
 void wire_security(const network::tls_context_ptr& tls,
-                   const node_context& node, wiring_options& options) {
+                   const node_config& config, const node_context& node,
+                   wiring_options& options) {
   std::random_device entropy;
   std::string secret(32, '\0');
   for (auto& byte : secret)
@@ -40,8 +69,12 @@ void wire_security(const network::tls_context_ptr& tls,
   };
   if (!tls)
     return;
-  options.certificate_expiry = [tls] {
-    return tls->expiry_s();
+  tls->on_reload([log = node.log](const std::string& what) {
+    log->info("security: loaded new TLS files; {}", what);
+  });
+  options.certificates = [tls, host = host_for_clients(config)] {
+    auto is_matched = host.empty() || tls->is_valid_for(host);
+    return certificate_state{tls->expiry_s(), is_matched ? "" : host};
   };
   node.worker.counters.dials_with_tls
     = tls->options().mode != network::tls_mode::accepted ? 1 : 0;

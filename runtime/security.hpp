@@ -18,6 +18,12 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
                                         network::tls_context::warning warn
                                         = {});
 
+/// The context for accepting connections on one port, which is named as in the
+/// audit log. Rejected certificates are written there. Null if `tls` is.
+network::tls_context_ptr port_tls(const network::tls_context_ptr& tls,
+                                  const security_section& settings,
+                                  const char* port);
+
 /// False, and `error`, if access control is on but the node could not prove to
 /// its peers that it is a node.
 bool can_enforce(const core::epoch& epoch, const security_section& settings,
@@ -26,6 +32,7 @@ bool can_enforce(const core::epoch& epoch, const security_section& settings,
 /// Adds the password hashes and the watch on the certificates. `tls` may be
 /// null.
 void wire_security(const network::tls_context_ptr& tls,
-                   const node_context& node, wiring_options& options);
+                   const node_config& config, const node_context& node,
+                   wiring_options& options);
 
 } // namespace covey::runtime

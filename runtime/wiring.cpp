@@ -109,7 +109,7 @@ public:
   }
 
   ticked_actor start_certificate_watch() {
-    return sys_.spawn(certificate_watch, options_.certificate_expiry, node_);
+    return sys_.spawn(certificate_watch, options_.certificates, node_);
   }
 
   flusher_actor start_flusher() {
@@ -208,8 +208,6 @@ public:
                          : options_.latencies[worker];
     gateways_[worker]
       = workers_->spawn(worker, gateway, config, servers_.coordinators, admin_);
-    if (workers_->is_last(worker))
-      caf::anon_send(admin_, all_of_kind(gateways_));
     return gateways_[worker];
   }
 
@@ -497,7 +495,7 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("autoscaler", &node_actors::start_autoscaler);
   if (options.gossip.reports_usage)
     tree.children.push_back(make_usage_counter(sys, node, options));
-  if (options.certificate_expiry)
+  if (options.certificates)
     add("certificate-watch", &node_actors::start_certificate_watch);
   if (options.logins.matches)
     add("authenticator", &node_actors::start_authenticator).role

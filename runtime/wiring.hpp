@@ -48,7 +48,7 @@ struct wiring_options {
   /// Without its functions, the node has no authenticator.
   authenticator_config logins;
   /// Empty without TLS.
-  expiry_source certificate_expiry;
+  certificate_source certificates;
   gateway_config gateway;
   /// By worker. If empty, each gateway has latency histograms of its own.
   std::vector<std::shared_ptr<request_latencies>> latencies;
@@ -94,6 +94,10 @@ struct node_config;
 /// As the configuration wants it, with another seed each time. The engine, the
 /// connector and the knocker are the caller's to add.
 wiring_options wiring_of(const node_config& config);
+
+/// Gives the settings that can change without a restart to the actors that were
+/// started from `out`, or from a copy of it. Thread-safe.
+void store_live_values(const node_config& config, const wiring_options& out);
 
 /// The state that the actors of a node share, of which `view` is the first, of
 /// the epoch that the configuration gives.

@@ -75,27 +75,48 @@ size_t rows_per_tick(uint64_t rows_per_s, caf::timespan period,
 
 } // namespace
 
+void store_live_values(const node_config& config, const wiring_options& out) {
+  const auto& limits = config.limits;
+  const auto& partitions = out.partitions.partitions.replicas;
+  out.gateway.max_requests.store(limits.inflight_requests);
+  out.gateway.default_timeout_us.store(micros(limits.default_timeout));
+  out.shard.max_siblings.store(limits.siblings);
+  partitions.execution.work.operation_us.store(micros(limits.operation_cpu));
+  out.coordinator.patience_us.store(micros(config.links.read_patience));
+  out.shard.put_patience_us.store(micros(config.links.read_patience));
+  out.coordinator.digest_above_bytes.store(
+    static_cast<uint32_t>(config.links.digest_above_bytes));
+  out.gossip.sickness.min_delay_ms.store(
+    static_cast<uint32_t>(millis(config.gossip.sick)));
+  out.coordinator.put_patience_us.store(micros(config.hints.write_patience));
+  out.coordinator.slow_hints_per_s.store(config.hints.slow_per_s);
+  out.hints.bytes_per_s.store(config.hints.replay_mb_per_s << 20);
+  out.hints.busy_bytes_per_s.store(config.hints.busy_replay_mb_per_s << 20);
+  out.hints.far_bytes_per_s.store(config.hints.far_replay_mb_per_s << 20);
+  out.repair.bytes_per_s.store(config.repair.mb_per_s << 20);
+  out.repair.busy_bytes_per_s.store(config.repair.busy_mb_per_s << 20);
+  out.repair.far_bytes_per_s.store(config.repair.far_mb_per_s << 20);
+  out.moves.bytes_per_s.store(config.moves.mb_per_s << 20);
+  out.moves.busy_bytes_per_s.store(config.moves.busy_mb_per_s << 20);
+  partitions.snapshot_bytes_per_s.store(config.moves.mb_per_s << 20);
+  out.cache->settings().timeout_us.store(
+    micros(config.memcached.cache_timeout));
+}
+
 wiring_options wiring_of(const node_config& config) {
   wiring_options out;
-  out.shard.max_siblings = config.limits.siblings;
   out.shard.max_value_bytes = config.limits.value_bytes;
   out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_waiting_bytes = config.memory.queue_mb << 20;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
   out.shard.max_key_bytes = config.limits.key_bytes;
-  out.coordinator.patience_us = micros(config.links.read_patience);
-  out.shard.put_patience_us = out.coordinator.patience_us;
-  out.coordinator.digest_above_bytes
-    = static_cast<uint32_t>(config.links.digest_above_bytes);
   out.coordinator.max_value_bytes = config.limits.value_bytes;
-  out.gateway.max_requests = config.limits.inflight_requests;
   out.gateway.max_bytes = config.limits.inflight_mb << 20;
   out.gateway.client_credit = config.limits.client_inflight_requests;
   out.gateway.client_answer_bytes = config.limits.client_answer_mb << 20;
   out.gateway.max_key_bytes = config.limits.key_bytes;
   out.gateway.max_value_bytes = config.limits.value_bytes;
   out.gateway.max_record_bytes = config.limits.record_bytes;
-  out.gateway.default_timeout_us = micros(config.limits.default_timeout);
   out.gateway.max_timeout_us = micros(config.limits.max_timeout);
   out.gateway.burst_bytes = size_t{config.links.burst_kb} << 10;
   out.admin.version = version;
@@ -110,26 +131,15 @@ wiring_options wiring_of(const node_config& config) {
   out.link.max_requests = config.links.inflight_requests;
   out.link.burst_bytes = size_t{config.links.burst_kb} << 10;
   out.gossip.membership = membership_of(config.gossip);
-  out.gossip.sickness
-    = {static_cast<uint32_t>(millis(config.gossip.sick)),
-       static_cast<uint64_t>(out.ticker.period / std::chrono::milliseconds{1})};
+  out.gossip.sickness.tick_ms
+    = static_cast<uint64_t>(out.ticker.period / std::chrono::milliseconds{1});
   out.shard.hint_bytes = config.hints.target_mb << 20;
   out.shard.hint_age_ms = static_cast<uint64_t>(
     std::chrono::milliseconds{config.hints.max_age}.count());
   out.coordinator.copies_live_us = micros(config.limits.max_timeout);
-  out.coordinator.put_patience_us = micros(config.hints.write_patience);
-  out.coordinator.slow_hints_per_s = config.hints.slow_per_s;
-  out.hints.bytes_per_s = config.hints.replay_mb_per_s << 20;
-  out.hints.busy_bytes_per_s = config.hints.busy_replay_mb_per_s << 20;
-  out.hints.far_bytes_per_s = config.hints.far_replay_mb_per_s << 20;
   out.repair.interval_ms = static_cast<uint64_t>(
     std::chrono::milliseconds{config.repair.interval}.count());
-  out.repair.bytes_per_s = config.repair.mb_per_s << 20;
-  out.repair.busy_bytes_per_s = config.repair.busy_mb_per_s << 20;
-  out.repair.far_bytes_per_s = config.repair.far_mb_per_s << 20;
-  out.moves.bytes_per_s = config.moves.mb_per_s << 20;
-  out.moves.busy_bytes_per_s = config.moves.busy_mb_per_s << 20;
-  out.gateway.least_copied_per_s = out.moves.busy_bytes_per_s;
+  out.gateway.least_copied_per_s = config.moves.busy_mb_per_s << 20;
   out.moves.join_window_ms = millis(config.moves.join_window);
   out.moves.patience_us = micros(config.repair.record_timeout);
   // Half of it for a request after its deadline, as much again for its hints.
@@ -160,7 +170,6 @@ wiring_options wiring_of(const node_config& config) {
   }
   partitions.splits_strings = config.storage.split_strings;
   partitions.execution.work.cpu_us = thread_cpu_us;
-  partitions.execution.work.operation_us = micros(config.limits.operation_cpu);
   // The memtables and the row caches each get an eighth of the cache's size.
   auto share = (config.storage.cache_mb << 20) / 8
                / std::max<uint64_t>(config.runtime.workers, 1);
@@ -170,7 +179,6 @@ wiring_options wiring_of(const node_config& config) {
   partitions.retained_bytes = config.memory.raft_log_mb << 20;
   // An entry is written to the Raft log, the rows and the engine's log.
   partitions.reserve_bytes = (config.storage.min_free_mb << 20) / 16;
-  partitions.snapshot_bytes_per_s = out.moves.bytes_per_s;
   partitions.execution.request_retention_ms
     = std::max(partitions.execution.request_retention_ms,
                2 * millis(config.limits.max_timeout));
@@ -193,8 +201,8 @@ wiring_options wiring_of(const node_config& config) {
     cache_settings{
       config.limits.value_bytes,
       core::cache_keyspace_room_mb(config.memory_request, config.memory),
-      static_cast<uint64_t>(config.memcached.cache_timeout.count()) * 1000,
-      config.cluster.cache_failover});
+      micros(config.memcached.cache_timeout), config.cluster.cache_failover});
+  store_live_values(config, out);
   return out;
 }
 

@@ -27,6 +27,7 @@ PAGES = {
     "covey-bench": (1, "covey(1)"),
     "coveyd": (8, "covey(1)"),
 }
+COMMAND_GROUP = re.compile(r"^Commands to .*:\n((?:  .*\n)+)\n", re.MULTILINE)
 USAGE = re.compile(r"^[Uu]sage: (.*)\n", re.MULTILINE)
 # Every command's help ends with this reminder, which a single page does not need.
 GLOBAL_OPTIONS_NOTE = re.compile(r"\nGlobal options include .*", re.DOTALL)
@@ -101,6 +102,8 @@ def ask(program: Path, *words: str) -> Command:
     about, usage, rest = USAGE.split(text, maxsplit=1)
     details, _, notes = rest.strip("\n").partition("\n\n\n")
     details, _, commands = details.partition("Subcommands:\n")
+    commands += "".join(COMMAND_GROUP.findall(details))
+    details = COMMAND_GROUP.sub("", details)
     names = re.findall(r"^  (\S+)", commands, re.MULTILINE)
     below = [ask(program, *words, name) for name in names]
     return Command(" ".join([program.name, *words]), about.strip(), usage, details, notes, below)

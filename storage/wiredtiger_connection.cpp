@@ -8,6 +8,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <thread>
@@ -273,7 +274,8 @@ void wiredtiger_connection::die(const std::string& what) {
   log("the store in " + options_.directory + " " + what
         + "; exiting immediately so that no further writes are acknowledged",
       true);
-  ::_exit(panic_exit_code);
+  // Unlike _exit, this lets the process write the line from its log queue.
+  std::quick_exit(panic_exit_code);
 }
 
 void wiredtiger_connection::log(const std::string& line, bool alarm) const {

@@ -1,4 +1,4 @@
-// Warns before the node's TLS certificates expire.
+// Warns if the node's TLS certificate expires soon or lacks its address.
 
 #pragma once
 
@@ -9,16 +9,25 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 
 namespace covey {
 
-/// Returns when the first of the certificates in use expires, in seconds since
-/// 1970. It may read files.
-using expiry_source = std::function<uint64_t()>;
+/// Of the files in use.
+struct certificate_state {
+  /// When the first of the certificates expires, in seconds since 1970.
+  uint64_t expiry_s = 0;
+  /// The address that clients are given, if the certificate is not valid for
+  /// it.
+  std::string unmatched_host;
+};
 
-/// Publishes that time every ten seconds, and logs a warning once a day during
-/// the last 30 days.
-ticked_actor::behavior_type certificate_watch(const expiry_source& expiry,
+/// It may read files, and loads those that have changed.
+using certificate_source = std::function<certificate_state()>;
+
+/// Publishes the state every two seconds. Logs a warning once a day during the
+/// last 30 days, and once a day while the address is not matched.
+ticked_actor::behavior_type certificate_watch(const certificate_source& source,
                                               const node_context_ptr& node);
 
 } // namespace covey

@@ -7,12 +7,14 @@
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
+#include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/rebalancing/copy_pace.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/member_changes.hpp"
+#include "covey/messages/status/cluster_top.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -30,6 +32,15 @@ void audit(const node_context& node, const caller& by, std::string line,
                       by.address, std::move(line), outcome});
 }
 
+std::string describe_change(const epoch_outcome& x) {
+  if (!x.before || !x.made)
+    return x.plan;
+  auto values = core::changed_values(*x.before, *x.made);
+  return values.empty()
+           ? x.plan
+           : fmt::format("{} ({})", x.plan, fmt::join(values, "; "));
+}
+
 /// Beyond this limit, replies are sent without size estimates.
 constexpr size_t max_estimates = 16;
 
@@ -40,6 +51,8 @@ constexpr auto backup_record_timeout = std::chrono::seconds(4);
 constexpr auto keeper_timeout_margin = std::chrono::seconds(1);
 /// A member that has not adopted an epoch after this long counts as down.
 constexpr uint64_t adoption_timeout_us = 5'000'000;
+/// A reply waits this long for the partitions of new keyspaces to be created.
+constexpr uint64_t founding_timeout_us = 15'000'000;
 /// Gossip brings the version of a member that is up well within this time.
 constexpr uint64_t version_timeout_us = 10'000'000;
 /// Beyond this limit, changes do not wait for versions.
@@ -131,16 +144,19 @@ wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
                  + std::to_string(core::max_copy_mb_per_s) + " MB/s");
     return out;
   }
-  if (node.cluster.moves.set_mb_per_s.exchange(rate) == rate)
+  auto old = node.cluster.moves.set_mb_per_s.exchange(rate);
+  if (old == rate)
     return out;
+  auto before = old == 0 ? "as configured" : std::to_string(old) + " MB/s";
   if (rate == 0)
     audit(node, by,
-          fmt::format("rebalancing rate reset to the configured value by {}",
-                      by.describe()));
+          fmt::format(
+            "rebalancing rate reset to the configured value by {} (it was {})",
+            by.describe(), before));
   else
     audit(node, by,
-          fmt::format("rebalancing rate set to {} MB/s by {}", rate,
-                      by.describe()));
+          fmt::format("rebalancing rate set to {} MB/s by {} (it was {})", rate,
+                      by.describe(), before));
   return out;
 }
 
@@ -242,6 +258,34 @@ admin_state::record_backup(const wire::StatusRequest& in) {
   return to;
 }
 
+admin_state::promise<wire::StatusReply>
+admin_state::top(const wire::StatusRequest& in) {
+  // The surveyor itself waits 3 s for the members.
+  constexpr auto top_survey_timeout = std::chrono::seconds{4};
+  auto to = self_->make_response_promise<wire::StatusReply>();
+  auto finish
+    = [this, to, id = in.id(), by = sender_](const survey_ptr& survey) {
+        --statuses_in_flight_;
+        auto reply = admin_error<wire::StatusReply>(
+          id, survey ? errc::none : errc::unavailable,
+          survey ? "" : "the node cannot survey the members now; retry");
+        if (survey) {
+          reply.set_cluster(survey->status.cluster());
+          reply.set_node(survey->status.node());
+          *reply.mutable_top() = cluster_top(*survey, *by);
+        }
+        promise<wire::StatusReply>{to}.deliver(std::move(reply));
+      };
+  if (++statuses_in_flight_ > config_.max_statuses || !surveyor_)
+    finish(nullptr);
+  else
+    self_->request(surveyor_, top_survey_timeout, survey_atom::value)
+      .then(finish, [finish](const caf::error&) {
+        finish(nullptr);
+      });
+  return to;
+}
+
 void admin_state::finish_statuses(const statistic_list& engine,
                                   const traffic_source_actor& gateway) {
   auto with_clients = false;
@@ -250,8 +294,8 @@ void admin_state::finish_statuses(const statistic_list& engine,
   auto waiters = std::make_shared<std::vector<status_waiter>>(
     std::exchange(awaiting_engine_, {}));
   auto finish = [this, engine, waiters](const traffic_report& traffic) {
-    auto reply = status_report(cluster(), engine, traffic,
-                               members_.free_entries(cluster()));
+    auto reply
+      = status_report(cluster(), engine, members_.free_entries(cluster()));
     reply.set_uptime_s((node_->wall_us() - started_us_) / 1'000'000);
     reply.set_version(config_.version);
     reply.set_durability(config_.durability);
@@ -263,7 +307,11 @@ void admin_state::finish_statuses(const statistic_list& engine,
         *copy.mutable_erasure() = erasure_.status();
         copy.mutable_erasure()->set_result_retention_s(
           config_.result_retention_s);
+        if (waiter.request.settings() && config_.list_settings)
+          config_.list_settings(copy);
       }
+      for (const auto& [setting, value] : view_->epoch().settings)
+        (*copy.mutable_cluster_settings())[setting] = value;
       redact(copy, waiter.by->may);
       redact_tables(copy, *waiter.by);
       if (waiter.request.clients())
@@ -273,7 +321,15 @@ void admin_state::finish_statuses(const statistic_list& engine,
         waiter.to.deliver(std::move(copy));
     }
   };
-  traffic_.ask(gateway, with_clients, finish);
+  if (!with_clients)
+    return finish({});
+  constexpr size_t max_listed_clients = 1000;
+  self_
+    ->request(gateway, std::chrono::seconds{1},
+              traffic_query{max_listed_clients})
+    .then(finish, [finish](const caf::error&) {
+      finish({});
+    });
 }
 
 void admin_state::reply_with_clients(wire::StatusReply reply,
@@ -308,10 +364,13 @@ void admin_state::propose(
                           dry_run, terms.deadline_us};
   auto finish
     = [this, done, dry_run, by = sender_](const epoch_outcome& outcome) {
+        if (outcome.made && outcome.made == outcome.before)
+          return done(outcome);
         if (!dry_run && outcome.code == errc::none)
           audit(*node_, *by,
                 fmt::format("epoch {}.{} by {}: {}", outcome.id.generation,
-                            outcome.id.number, by->describe(), outcome.plan));
+                            outcome.id.number, by->describe(),
+                            describe_change(outcome)));
         else if (!dry_run && outcome.code != errc::change_refused)
           audit(*node_, *by,
                 fmt::format("a change by {} failed or is undecided: {}",
@@ -406,17 +465,33 @@ admin_state::change_users(const wire::UserRequest& in,
     });
     return to;
   }
-  auto finish
-    = [this, to, connection, id = in.id()](const epoch_outcome& outcome) {
-        wire::UserReply reply;
-        reply.set_id(id);
-        to_wire(outcome, reply);
-        // After the reply, no node that is up may still grant a revoked right.
-        if (outcome.code == errc::none)
-          reply_once_adopted(std::move(reply), to, connection);
-        else
-          promise<wire::UserReply>{to}.deliver(std::move(reply));
-      };
+  auto finish = [this, to, connection, id = in.id(),
+                 dry_run = in.dry_run()](const epoch_outcome& outcome) {
+    wire::UserReply reply;
+    reply.set_id(id);
+    to_wire(outcome, reply);
+    // After the reply, no node that is up may still grant a revoked right.
+    if (outcome.code == errc::none && !dry_run)
+      reply_once_adopted(std::move(reply), to, connection);
+    else
+      promise<wire::UserReply>{to}.deliver(std::move(reply));
+  };
+  if (auto error = why_unsafe_from(in, *sender_, view_->epoch().access);
+      !error.empty()) {
+    finish(epoch_failure(errc::change_refused, error));
+    return to;
+  }
+  if (in.verb() == wire::UserRequest::APPLY) {
+    auto is_planned = [this, in] {
+      return !should_wait(
+        plan_change_set(in, cluster(), config_.check_settings).whole,
+        cluster());
+    };
+    once_ready(is_planned, terms, [this, in, terms, finish] {
+      apply_change_set(in, terms, finish);
+    });
+    return to;
+  }
   auto is_ready = [this, needs = core::feature{format_needed_by(in)}] {
     return !awaits_version(needs, cluster());
   };
@@ -424,6 +499,37 @@ admin_state::change_users(const wire::UserRequest& in,
     propose(plan_user_change(in, cluster()), false, terms, finish);
   });
   return to;
+}
+
+void admin_state::apply_change_set(const wire::UserRequest& in,
+                                   const change_terms& terms,
+                                   const partition_waiters::callback& done) {
+  auto planned = plan_change_set(in, cluster(), config_.check_settings);
+  if (in.dry_run())
+    return propose(std::move(planned.whole.plan), true, terms, done);
+  auto settle = [this, done, removes_cache = planned.removes_cache](
+                  const epoch_outcome& outcome) {
+    if (outcome.code != errc::none)
+      return done(outcome);
+    auto now_us = node_->wall_us();
+    auto lease_end_us
+      = now_us + (removes_cache ? core::lease_wait_us(*outcome.made) : 0);
+    // Each epoch creates the partitions of only one new keyspace.
+    auto is_settled = [this, id = outcome.id, lease_end_us] {
+      const auto& all = view_->epoch().keyspaces;
+      return !(view_->id() < id) && node_->wall_us() >= lease_end_us
+             && std::none_of(all.begin(), all.end(), core::awaits_founding);
+    };
+    deferred_.add(lease_end_us + founding_timeout_us, is_settled,
+                  [done, outcome] {
+                    done(outcome);
+                  });
+  };
+  propose(std::move(planned.whole.plan), false, terms,
+          [this, settle, awaited = std::move(planned.awaited),
+           deadline_us = terms.deadline_us](const epoch_outcome& outcome) {
+            awaiting_partitions_.add_all(outcome, awaited, deadline_us, settle);
+          });
 }
 
 admin_state::promise<wire::KeyspaceReply>
@@ -575,6 +681,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     [this](const wire::StatusRequest& in, const traffic_source_actor& gateway) {
       return if_permitted<wire::StatusReply>(in, [&] {
         return in.has_completed_backup() ? record_backup(in)
+               : in.top()                ? top(in)
                                          : status(in, gateway);
       });
     },
@@ -614,9 +721,6 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
       auto before = std::exchange(liveness_, std::move(liveness));
       event_recorder::note_liveness(*before, cluster());
     },
-    [this](const worker_actors& gateways) {
-      traffic_.adopt(gateways);
-    },
     [this](repair_atom, const anti_entropy_actor& repairs) {
       repairs_ = repairs;
     },
@@ -629,7 +733,6 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     [this](tick_atom) {
       awaiting_partitions_.poll(cluster(), now_ms());
       deferred_.run_due(node_->wall_us());
-      traffic_.tick(node_->worker, now_ms());
       events_.tick(cluster(), now_ms());
       erasure_.tick(*node_, now_ms());
     },

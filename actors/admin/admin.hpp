@@ -3,13 +3,13 @@
 
 #pragma once
 
+#include "covey/actors/admin/change_sets.hpp"
 #include "covey/actors/admin/deferred_actions.hpp"
 #include "covey/actors/admin/erasure_driver.hpp"
 #include "covey/actors/admin/event_recorder.hpp"
 #include "covey/actors/admin/member_planner.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
-#include "covey/actors/admin/traffic_survey.hpp"
 #include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
@@ -33,14 +33,16 @@ struct admin_config {
   uint64_t result_retention_s = 0;
   /// Outlives the actor. May be null.
   storage::erasure_control* erasure = nullptr;
+  /// Both may be empty.
+  settings_check check_settings;
+  std::function<void(wire::StatusReply&)> list_settings;
   core::replacement_pace_config replacements;
   planted_bug planted = planted_bug::none;
 };
 
 class admin_state {
 public:
-  explicit admin_state(admin_actor::pointer self)
-    : self_(self), traffic_(self) {}
+  explicit admin_state(admin_actor::pointer self) : self_(self) {}
 
   admin_actor::behavior_type start(const admin_config& config,
                                    const node_context_ptr& node,
@@ -72,6 +74,7 @@ private:
   promise<wire::StatusReply> status(const wire::StatusRequest& in,
                                     const traffic_source_actor& gateway);
   promise<wire::StatusReply> record_backup(const wire::StatusRequest& in);
+  promise<wire::StatusReply> top(const wire::StatusRequest& in);
   void finish_statuses(const statistic_list& engine,
                        const traffic_source_actor& gateway);
   void reply_with_clients(wire::StatusReply reply,
@@ -92,6 +95,8 @@ private:
                                             const change_terms& terms);
   promise<wire::UserReply> change_users(const wire::UserRequest& in,
                                         const change_terms& terms);
+  void apply_change_set(const wire::UserRequest& in, const change_terms& terms,
+                        const partition_waiters::callback& done);
   /// Logs the outcome with the name of the sender.
   void propose(change_plan plan, bool dry_run, const change_terms& terms,
                const std::function<void(const epoch_outcome&)>& done);
@@ -119,7 +124,6 @@ private:
   view_ptr view_;
   liveness_ptr liveness_ = std::make_shared<core::liveness_view>();
   member_planner members_;
-  traffic_survey traffic_;
   event_recorder events_;
   erasure_driver erasure_;
   uint64_t started_us_ = 0;

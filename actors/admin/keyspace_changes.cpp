@@ -94,8 +94,8 @@ bool awaits_version(core::feature wanted, const cluster_snapshot& cluster) {
   return !support.lagging.empty() && !support.older;
 }
 
-keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
-                                   const cluster_snapshot& cluster) {
+keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
+                                        const cluster_snapshot& cluster) {
   auto in = with_default_replication(request, cluster.view.epoch());
   std::string error;
   auto change = in.cancel() ? cancel_of(in, cluster.view.epoch(), error)
@@ -138,28 +138,40 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
   }
+  // After the reply, a client can use the port on any node.
+  if ((in.has_serves() || in.has_standby()) && effect == keyspace_effect::none)
+    effect = keyspace_effect::changes_admission;
+  return {std::move(*change), effect, awaits_partitions && !in.dry_run()};
+}
+
+keyspace_plan check_change(keyspace_plan x, const cluster_snapshot& cluster) {
+  const auto* change = std::get_if<core::epoch_change>(&x.plan);
+  if (change == nullptr)
+    return x;
   auto draft = core::draft_next(cluster.view.epoch(), *change);
-  awaits_partitions = awaits_partitions && !in.dry_run();
   if (!draft.next) {
     // The retry of a committed change still waits for the partitions.
     auto refusal = epoch_failure(errc::change_refused, draft.error);
     refusal.before = cluster.view.epoch_handle();
     refusal.is_unchanged = draft.is_unchanged;
-    return {std::move(refusal), effect, awaits_partitions};
+    x.plan = std::move(refusal);
+    return x;
   }
-  error
+  auto error
     = core::judge_ports(cluster.view.epoch(), *draft.next, cluster.node.ports)
         .refusal;
   if (!error.empty())
     return {epoch_failure(errc::change_refused, error)};
-  // After the reply, a client can use the port on any node.
-  if ((in.has_serves() || in.has_standby()) && effect == keyspace_effect::none)
-    effect = keyspace_effect::changes_admission;
-  auto needs = core::feature{core::format_of(*draft.next)};
-  if (error = why_unsupported(needs, cluster); !error.empty())
+  x.needs = core::feature{core::format_of(*draft.next)};
+  if (error = why_unsupported(*x.needs, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
-            false, needs};
-  return {std::move(*change), effect, awaits_partitions, needs};
+            false, x.needs};
+  return x;
+}
+
+keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
+                                   const cluster_snapshot& cluster) {
+  return check_change(translate_keyspace_change(in, cluster), cluster);
 }
 
 bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster) {

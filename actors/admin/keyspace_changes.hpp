@@ -36,7 +36,13 @@ std::string why_unsupported(core::feature wanted,
 /// its version.
 bool awaits_version(core::feature wanted, const cluster_snapshot& cluster);
 
-/// Refuses a change whose epoch some member may be unable to read.
+/// Does not try the change on the epoch, because others may come before it.
+keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
+                                        const cluster_snapshot& cluster);
+/// Refuses a change that stops a port, or whose epoch some member may be unable
+/// to read.
+keyspace_plan check_change(keyspace_plan x, const cluster_snapshot& cluster);
+/// Both of the above.
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
                                    const cluster_snapshot& cluster);
 

@@ -45,6 +45,26 @@ void partition_waiters::add(const epoch_outcome& outcome,
   waiters_.back().outcome.id = epoch->id;
 }
 
+void partition_waiters::add_all(const epoch_outcome& outcome,
+                                const std::vector<std::string>& keyspaces,
+                                uint64_t deadline_us, const callback& done) {
+  if (outcome.code != errc::none || keyspaces.empty())
+    return done(outcome);
+  auto missing = std::make_shared<size_t>(keyspaces.size());
+  for (const auto& name : keyspaces)
+    add(outcome, name, deadline_us,
+        [missing, outcome, done](const epoch_outcome& x) {
+          if (*missing == 0)
+            return;
+          *missing = x.code == errc::none ? *missing - 1 : 0;
+          auto result = outcome;
+          result.code = x.code;
+          result.text = x.text;
+          if (*missing == 0)
+            done(result);
+        });
+}
+
 std::optional<epoch_outcome>
 partition_waiters::result_of(const waiter& x, const cluster_snapshot& cluster,
                              uint64_t now_ms) {

@@ -22,6 +22,10 @@ public:
   /// or the keyspace has no partitions.
   void add(const epoch_outcome& outcome, const std::string& keyspace,
            uint64_t deadline_us, callback done);
+  /// Likewise for several keyspaces. The first error ends the wait.
+  void add_all(const epoch_outcome& outcome,
+               const std::vector<std::string>& keyspaces, uint64_t deadline_us,
+               const callback& done);
   /// `now_ms` is monotonic.
   void poll(const cluster_snapshot& cluster, uint64_t now_ms);
 

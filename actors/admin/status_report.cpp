@@ -275,7 +275,6 @@ void report_backups(const node_context& node, wire::StatusReply& out) {
 
 wire::StatusReply status_report(const cluster_snapshot& cluster,
                                 const statistic_list& engine,
-                                const traffic_report& traffic,
                                 size_t free_member_entries) {
   const auto& node = cluster.node;
   const auto& epoch = cluster.view.epoch();
@@ -295,13 +294,13 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   report_scaling(*node.cluster.scaling(), out);
   out.mutable_balance()->MergeFrom(
     *node.cluster.partition_hosts.balance.lock());
-  for (const auto& x : traffic.hot_keys)
-    if (const auto* ks = epoch.find_keyspace(x.keyspace)) {
-      auto* row = out.add_hot_keys();
-      row->set_keyspace(ks->name);
-      row->set_key(x.key);
-      row->set_permille(static_cast<uint32_t>(x.share * 1000));
-    }
+  auto hot_keys = *node.accounts().hot_keys.lock();
+  for (const auto& x : hot_keys) {
+    auto* row = out.add_hot_keys();
+    row->set_keyspace(x.keyspace);
+    row->set_key(x.key);
+    row->set_permille(static_cast<uint32_t>(x.share * 1000));
+  }
   for (const auto& x : core::port_problems(epoch, node.ports))
     out.add_port_problems(x.text);
   add_statistics(cluster, engine, free_member_entries, out);

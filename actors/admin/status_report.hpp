@@ -10,7 +10,6 @@ namespace covey {
 /// Reports members, keyspaces, pending changes, hot keys and statistics.
 wire::StatusReply status_report(const cluster_snapshot& cluster,
                                 const statistic_list& engine,
-                                const traffic_report& traffic,
                                 size_t free_member_entries);
 
 } // namespace covey

@@ -1,11 +1,14 @@
 #include "covey/actors/admin/user_changes.hpp"
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/feature_support.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 
@@ -13,7 +16,11 @@ namespace {
 
 using user_verb = core::access_change::verb;
 
-void describe_user(const core::user& x, wire::UserReply::User& out) {
+void describe_user(const core::access_policy& policy, const core::user& x,
+                   wire::UserReply::User& out) {
+  for (const auto& revoked :
+       retired_of(policy, x.name, core::retired_secret::kind::certificate))
+    out.add_revoked_certificates(revoked.fingerprint);
   out.set_name(x.name);
   out.set_certificate(x.by_certificate);
   out.set_passwords(static_cast<uint32_t>(x.passwords.size()));
@@ -76,6 +83,9 @@ core::access_change user_change_of(const wire::UserRequest& in,
   out.dropped_keys.assign(in.dropped_keys().begin(), in.dropped_keys().end());
   if (in.has_new_key())
     out.new_key = {in.new_key().id(), in.new_key().secret()};
+  for (const auto& x : in.revoked_certificates())
+    out.revoked_certificates.emplace_back(x.user(), x.serial());
+  out.clears_revoked_certificates = in.ends_revocations();
   return out;
 }
 
@@ -92,8 +102,30 @@ wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
     = by.who.login.user.empty() ? by.who.transport.name : by.who.login.user;
   for (const auto& x : policy.users)
     if (in.verb() == wire::UserRequest::LIST || x.name == name)
-      describe_user(x, *out.add_users());
+      describe_user(policy, x, *out.add_users());
   return out;
+}
+
+std::string why_unsafe_from(const wire::UserRequest& in, const caller& by,
+                            const core::access_policy& policy) {
+  const auto& own = by.who.transport;
+  for (const auto* request : {&in, &in.users()})
+    for (const auto& x : request->revoked_certificates())
+      if (by.who.login.user.empty() && x.user() == own.name
+          && core::canonical_serial(x.serial()) == own.serial)
+        return "this command uses certificate " + own.serial
+               + ", and would lock itself out; run 'covey certs DIR --renew "
+               + own.name + "' first, and revoke the old certificate";
+  // Later commands send REPLACE only inside APPLY.
+  auto replacement = in.verb() == wire::UserRequest::REPLACE
+                       ? core::decode_policy(in.policy())
+                       : std::nullopt;
+  auto user
+    = replacement ? user_with_doubtful_secret(policy, *replacement) : "";
+  if (user.empty())
+    return {};
+  return "this release of the command cannot tell whether user " + user
+         + " would get a retired secret back; use covey 0.6.0 or later";
 }
 
 wire::UserReply export_configuration(const wire::UserRequest& in,
@@ -105,6 +137,11 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   // Clients of 0.5.0 cannot read an epoch that has a version. Later clients
   // take the version from `common_format`.
   auto epoch = cluster.view.epoch();
+  out.set_description_hash(core::description_hash(epoch));
+  core::byte_writer retired{*out.mutable_retired_secrets()};
+  core::write_retired(retired, std::exchange(epoch.access.retired, {}));
+  for (const auto& [name, value] : std::exchange(epoch.settings, {}))
+    (*out.mutable_settings())[name] = value;
   epoch.version = 0;
   out.set_epoch(core::encode(epoch));
   auto usable = core::features_where([&cluster](core::feature x) {

@@ -16,6 +16,11 @@ wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
 change_plan plan_user_change(const wire::UserRequest& in,
                              const cluster_snapshot& cluster);
 
+/// Why the request is refused because of its sender, or nothing: it revokes the
+/// sender's certificate, or comes from a command that knows no retired secrets.
+std::string why_unsafe_from(const wire::UserRequest& in, const caller& by,
+                            const core::access_policy& policy);
+
 /// The reply to EXPORT, which has secrets.
 wire::UserReply export_configuration(const wire::UserRequest& in,
                                      const caller& by,

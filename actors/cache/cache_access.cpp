@@ -41,7 +41,7 @@ void cache_access::refresh() {
   // A further delay may keep the worker from reading its sockets.
   auto pause_us = last_us < resuming_until_us_
                     ? resumption_us / 2
-                    : std::max(settings().timeout_us, min_pause_us);
+                    : std::max(settings().timeout_us.get(), min_pause_us);
   if (last_us != 0 && now_us_ > last_us + pause_us
       && view_->cluster->members() > 1)
     resuming_until_us_ = now_us_ + resumption_us;

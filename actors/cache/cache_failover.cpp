@@ -30,7 +30,7 @@ void cache_failover::publish_doubts(const core::epoch& current,
                                     uint64_t now_us) {
   stopping_until_us_.resize(current.members.size());
   auto limit_us = std::max(core::lease_duration_us(current) / 2,
-                           cache_->settings().timeout_us);
+                           cache_->settings().timeout_us.get());
   uint64_t suspended = 0;
   for (core::member_index m = 0; m < current.members.size(); ++m) {
     auto is_suspended = current.members[m].is_cache_suspended;

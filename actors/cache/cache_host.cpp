@@ -108,6 +108,10 @@ replica_answer cache_host_state::execute(const request& x,
   const auto& memory = node_->worker.answers;
   if (body.is_read && !memory->admits(1))
     return refusal(0, errc::overloaded);
+  // Only these can run a script, or many commands at once.
+  auto is_timed = body.what == owner_request::call
+                  || body.what == owner_request::transaction;
+  auto began_us = is_timed ? node_->exact_us() : 0;
   auto result = cache_->execute(ks, x.op, body, random_());
   if (result.what == status::too_large)
     return refusal(0, errc::value_too_large,
@@ -117,6 +121,7 @@ replica_answer cache_host_state::execute(const request& x,
     return refusal(0, errc::bad_message, "the command is malformed");
   replica_answer response;
   response.kind = answer_kind::record;
+  response.stamp = is_timed ? node_->exact_us() - began_us : 0;
   if (!result.bytes.empty())
     response.bytes = std::move(result.bytes);
   response.charge = {memory, response.bytes.size()};
@@ -233,6 +238,7 @@ void cache_host_state::respond(const request& x, replica_answer&& result) {
     ++node_->worker.counters.cache_unavailable;
   auto response = to_cache_answer(result, x.form, x.verb);
   response.id = x.op.id;
+  response.execution.set_usual(result.stamp * 1000);
   to_clients_.add(x.client, std::move(response));
 }
 

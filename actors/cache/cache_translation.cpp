@@ -65,7 +65,9 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
       errc::bad_message, "keyspace " + ks.name
                            + " is a cache, whose keys only Redis clients can "
                              "list or count, and which cannot be restored; use "
-                             "a keyspace with the policy lww or linearizable");
+                             "a keyspace with the policy lww or linearizable, "
+                             "which 'covey keyspace add NAME --policy "
+                             "linearizable' creates");
   } else {
     result.form = cache_result_form::reply;
     request = mutation_for_cache(op.as<client_mutate>());

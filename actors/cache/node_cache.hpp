@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/guarded.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/cache/slot_ownership.hpp"
 
@@ -44,7 +45,7 @@ struct cache_settings {
   /// Under a memory limit, caches that grow beyond this in total are logged.
   uint64_t room_mb = 0;
   /// memcached.cache-timeout-ms.
-  uint64_t timeout_us = 750'000;
+  core::live_value<uint64_t> timeout_us = 750'000;
   /// cluster.cache-failover.
   bool fails_over = true;
 };

@@ -17,6 +17,12 @@ epoch_outcome refusal(const core::changed_epoch& x) {
   return result;
 }
 
+/// A Paxos round without a value proves that no later epoch has been chosen.
+bool only_confirms(const core::epoch_change& change) {
+  const auto* set = std::get_if<core::change_set>(&change);
+  return set != nullptr && set->parts.empty();
+}
+
 } // namespace
 
 epoch_keeper_state::epoch_keeper_state(keeper_context cx)
@@ -221,7 +227,7 @@ std::optional<epoch_outcome> epoch_keeper_state::advance(queued_proposal& x) {
                              + std::to_string(voters / 2 + 1)
                              + " are needed; start or reconnect the others");
     x.before = newest;
-    x.bytes = core::encode(*made.next);
+    x.bytes = only_confirms(x.what.change) ? "" : core::encode(*made.next);
     x.offered = false;
     if (x.bytes.size() > core::max_epoch_bytes)
       return epoch_failure(
@@ -229,6 +235,8 @@ std::optional<epoch_outcome> epoch_keeper_state::advance(queued_proposal& x) {
         "the cluster configuration would exceed its maximum size");
   } else if (!rounds_.proposer().idle()) {
     return std::nullopt;
+  } else if (x.bytes.empty()) {
+    return epoch_success(newest, newest);
   }
   rounds_.proposer().propose(x.bytes, cx_.now_ms());
   return std::nullopt;

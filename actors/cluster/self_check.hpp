@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cluster/gossip/membership.hpp"
 #include "covey/core/cluster/gossip/self_diagnosis.hpp"
 
@@ -10,7 +11,7 @@ namespace covey {
 
 struct self_check_config {
   /// A shorter delay never makes the node sick.
-  uint32_t min_delay_ms = 200;
+  core::live_value<uint32_t> min_delay_ms = 200;
   /// The period of the node's ticker.
   uint64_t tick_ms = 50;
 };

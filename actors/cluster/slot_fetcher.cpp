@@ -106,8 +106,8 @@ void slot_fetcher::adjust_rate() {
   x.asked = clients_.look(cx_.node->worker.operations());
   note_load(cx_.node->self, x.asked, x.slowed);
   auto set = uint64_t{x.set_mb_per_s} << 20;
-  pace_.limit(set != 0 ? set : cx_.config.busy_bytes_per_s,
-              set != 0 ? set : cx_.config.bytes_per_s);
+  pace_.limit(set != 0 ? set : cx_.config.busy_bytes_per_s.get(),
+              set != 0 ? set : cx_.config.bytes_per_s.get());
   busy_ = pace_.beside_requests(cx_.now_ms());
   auto rate = pace_.rate(cx_.now_ms());
   cx_.node->statistics.moves.bytes_per_s = rate;

@@ -6,6 +6,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/storage/engine.hpp"
@@ -16,8 +17,8 @@ namespace covey {
 
 struct slot_mover_config {
   /// The copy rate without client load, and the minimum under load.
-  uint64_t bytes_per_s = 64ull << 20;
-  uint64_t busy_bytes_per_s = 1ull << 20;
+  core::live_value<uint64_t> bytes_per_s = 64ull << 20;
+  core::live_value<uint64_t> busy_bytes_per_s = 1ull << 20;
   /// Slots that are read at a time.
   size_t window = 32;
   /// The same with several data centres, where round trips limit the rate.

@@ -403,7 +403,7 @@ void coordinator_state::flush() {
   if (auto due_us = reads_.next_hedge_us(); due_us && !hedge_scheduled_) {
     hedge_scheduled_ = true;
     auto wait_us = std::min(*due_us - std::min(*due_us, cx_.now_us),
-                            cx_.config.patience_us);
+                            cx_.config.patience_us.get());
     self_->delayed_send(self_,
                         microseconds(std::max(wait_us, cx_.config.hurry_us)),
                         hurry_atom::value);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/core/base/live_value.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,15 +16,15 @@ namespace covey {
 struct coordinator_config {
   /// A home silent for longer than this is not waited for alone: another one
   /// is asked as well.
-  uint64_t patience_us = 100'000;
+  core::live_value<uint64_t> patience_us = 100'000;
   /// A home that has not acknowledged a put for so long gets a hint.
-  uint64_t put_patience_us = 500'000;
+  core::live_value<uint64_t> put_patience_us = 500'000;
   /// How long a member is waited for that was never reached: its first session
   /// comes soon after the start of this node, or of its own.
   uint64_t arrival_us = 3'000'000;
   /// Hints a second for a home that is up, but slow; beyond, its slots are
   /// marked for repair.
-  uint32_t slow_hints_per_s = 200;
+  core::live_value<uint32_t> slow_hints_per_s = 200;
   /// How long a put lives on after its answer for the homes that lack it.
   uint64_t linger_us = 5'000'000;
   /// The longest that a put may be under way: contexts tell of later ones.
@@ -32,7 +33,7 @@ struct coordinator_config {
   /// sooner, but not before this.
   uint64_t hurry_us = 5'000;
   /// Larger records are compared by their digests.
-  uint32_t digest_above_bytes = 1024;
+  core::live_value<uint32_t> digest_above_bytes = 1024;
   /// Repairs under way that no client waits for.
   size_t max_background_repairs = 256;
   size_t max_value_bytes = 1 << 20;

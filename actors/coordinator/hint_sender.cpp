@@ -83,7 +83,7 @@ void hint_sender::send(const pending_request& r, uint8_t replica,
 }
 
 bool hint_sender::take_slow_hint(core::member_index m) {
-  auto rate = cx_.config.slow_hints_per_s;
+  auto rate = cx_.config.slow_hints_per_s.get();
   if (slow_hints_.size() <= m)
     slow_hints_.resize(m + size_t{1}, core::token_bucket{rate, rate});
   if (!slow_hints_[m].open(cx_.node->wall_us()))

@@ -35,7 +35,8 @@ enum class next_step : uint8_t {
 struct path_context {
   path_context(node_context_ptr shared, coordinator_config settings,
                std::vector<replica_actor> shards)
-    : node(std::move(shared)), config(settings), now_us(node->wall_us()),
+    : node(std::move(shared)), config(std::move(settings)),
+      now_us(node->wall_us()),
       router(node, std::move(shards), config.arrival_us),
       planner(router, node->me().data_centre, config.planted) {}
   path_context(const path_context&) = delete;

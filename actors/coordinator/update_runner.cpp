@@ -59,7 +59,7 @@ std::optional<uint8_t> place_among(const core::preference_list& replicas,
 
 update_runner::update_runner(node_context_ptr node, coordinator_config config,
                              uint64_t executor)
-  : node_(std::move(node)), config_(config), executor_(executor),
+  : node_(std::move(node)), config_(std::move(config)), executor_(executor),
     last_number_(node_->wall_us()) {}
 
 std::vector<addressed_op> update_runner::take_operations() {
@@ -150,6 +150,9 @@ void update_runner::execute(key_ref key, const core::cluster_view& view,
   context.expired_ms = node_->expired_us() / core::us_per_ms;
   context.now_ms = context.expired_ms + clock_doubt_ms(*node_);
   context.emptied_us = keyspace->emptied_us;
+  context.now_us = [&node = *node_] {
+    return node.exact_us();
+  };
   for (auto is_last = false;
        !is_last && state.protocol.current() == update_state::executing;) {
     is_last = node_->exact_us() >= until_us;
@@ -297,6 +300,7 @@ void update_runner::finish(const key_state& state, core::update_result result) {
   client_answer a;
   a.answered = core::count(state.protocol.succeeded());
   a.needed = route.plan.need.needed();
+  a.execution.set_usual(result.execution_ns);
   switch (result.outcome) {
     case core::update_outcome::done:
       a.homes = true;

@@ -111,7 +111,9 @@ dynamodb_session::dynamodb_session(session_start start,
     std::make_shared<connection_flags>()),
     host_(start.host), context_(context),
     keyspace_id_(core::keyspace_id(context.keyspace)),
-    transport_(start.transport), address_(std::move(start.address)) {
+    transport_(start.transport), address_(std::move(start.address)),
+    accounts_(host_.meter(), activity().labels, start.protocol,
+              std::move(start.endpoint)) {
   checker_.identify(start.transport);
 }
 
@@ -155,6 +157,7 @@ void dynamodb_session::begin(reply_queue& replies, size_t bytes) {
   host_.refresh();
   number_ = replies.open(bytes);
   started_us_ = host_.now_us();
+  trace_ = host_.traces().open();
   form_ = {};
   form_.date_ms = host_.date_ms();
   if (!context_.allowed_origins.empty())
@@ -194,6 +197,7 @@ void dynamodb_session::call_service(const http_request& request,
     = checker_.check(request, host_.users(), context_.keyspace, form_.date_ms);
   if (const auto* refusal = std::get_if<api_response>(&checked)) {
     client_.reset();
+    accounts_.set_user({});
     // `finish` records that type. The text of others can quote the request.
     if (refusal->error_type != access_denied)
       host_.audit({audit_entry::kind::refusal,
@@ -210,6 +214,7 @@ void dynamodb_session::call_service(const http_request& request,
     if (!who->user.empty() && (!labelled_ || labelled_->user != who->user))
       host_.audit(*client_);
     labelled_ = who;
+    accounts_.set_user(who->user);
     activity().labels.set(client_label::user, who->user);
     label_with_user_agent(activity().labels, request.header("user-agent"));
   }
@@ -230,6 +235,7 @@ void dynamodb_session::call_service(const http_request& request,
   auto invocation = context_.deduplicates_retries
                       ? request.header("amz-sdk-invocation-id")
                       : std::string_view{};
+  request_traces::scope traced{host_.traces(), trace_->id};
   context_.service.handle(
     {target, request.body, invocation, request.header("amz-sdk-request")},
     std::move(who),
@@ -256,8 +262,21 @@ void dynamodb_session::reject(http_reader::status why, reply_queue& replies) {
   });
 }
 
+void dynamodb_session::account(std::string_view operation, bool has_failed) {
+  core::request_cost cost{host_.elapsed_us(started_us_), trace_->execution_ns,
+                          has_failed};
+  auto weight = accounts_.count(cost, host_.now_us());
+  if (weight <= 0)
+    return;
+  const auto& keys = trace_->keys;
+  accounts_.sample(
+    operation, keys.bytes().empty() ? std::string_view{} : context_.keyspace,
+    keys, cost, weight);
+}
+
 void dynamodb_session::finish(const api_response& x) {
   auto operation = x.operation.empty() ? "unknown" : x.operation;
+  account(operation, code_of(x) != errc::none);
   context_.count_operation(
     operation, x.error_type.empty() ? "ok" : x.error_type, started_us_);
   if (x.error_type == access_denied)
@@ -273,6 +292,7 @@ void dynamodb_session::finish(const api_response& x) {
 }
 
 void dynamodb_session::respond(int status, std::string_view body) {
+  trace_.reset();
   complete(number_, [&](std::string& out) {
     context_.writer.write(status, body, form_, out);
   });

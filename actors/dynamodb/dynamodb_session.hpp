@@ -54,6 +54,8 @@ private:
   void call_service(const http_request& request, std::string_view target);
   /// Responds to input that is not a request within the limits, and closes.
   void reject(http_reader::status why, reply_queue& replies);
+  /// Adds the request to the accounts for `covey top`.
+  void account(std::string_view operation, bool has_failed);
   /// Counts the response, and sends it.
   void finish(const api_response& x);
   void respond(int status, std::string_view body);
@@ -65,6 +67,7 @@ private:
   core::dynamodb::signature_checker checker_;
   core::transport_identity transport_;
   std::string address_;
+  session_accounts accounts_;
   /// The caller whose first request has set the client's labels.
   std::shared_ptr<const core::dynamodb::caller> labelled_;
   /// That caller and the address, for the log.
@@ -72,6 +75,7 @@ private:
   // Of the current request.
   uint64_t number_ = 0;
   uint64_t started_us_ = 0;
+  request_traces::handle trace_;
   response_form form_;
   /// There is input, but the previous response is unfinished or mostly unsent.
   bool is_waiting_ = false;

@@ -33,8 +33,18 @@ public:
     };
   }
 
+  void note_access(std::string_view table, std::string_view key) override {
+    if (auto* trace = host_.traces().current())
+      trace->keys.add(key, table);
+  }
+
   void after(uint64_t delay_ms, std::function<void()> f) override {
-    host_.after(delay_ms, std::move(f));
+    auto& traces = host_.traces();
+    host_.after(delay_ms,
+                [&traces, id = traces.current_id(), f = std::move(f)] {
+                  request_traces::scope traced{traces, id};
+                  f();
+                });
   }
   uint64_t date_ms() const override {
     return host_.date_ms();

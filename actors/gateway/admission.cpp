@@ -49,7 +49,9 @@ errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
                       std::string& text) {
   auto transaction = std::exchange(mutation.transaction, nullptr);
   if (transaction->expected_version) {
-    text = "WATCH needs a keyspace with the policy 'linearizable'";
+    text
+      = std::string{"WATCH needs a keyspace with the policy 'linearizable'; "}
+        + core::conversion_advice;
     return errc::bad_message;
   }
   mutation.command = core::encode_batch(transaction->steps);
@@ -93,7 +95,8 @@ std::string feed_refusal(core::feed_request::kind what,
          + (ks.is_linearizable()
               ? "turn it on with 'covey keyspace alter " + ks.name
                   + " --feed new'"
-              : "use a keyspace with the policy linearizable");
+              : std::string{"use a keyspace with the policy linearizable: "}
+                  + core::conversion_advice);
 }
 
 std::string mark_refusal(const core::mark_request& x,
@@ -155,7 +158,8 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
   auto is_for_cache_owner = ks.is_cache() && op.is<partition_operation>();
   if (needs_leader && !ks.is_linearizable() && !is_for_cache_owner) {
     text = "transactions need a keyspace with the policy linearizable, but "
-           + ks.name + " has the policy " + core::to_string(ks.policy);
+           + ks.name + " has the policy " + core::to_string(ks.policy) + "; "
+           + core::conversion_advice;
     return errc::bad_message;
   }
   // The leader checks each key and value, and splits a hash or set into rows.
@@ -474,6 +478,7 @@ void admission::tick() {
   share_load();
   auto now_us = node_->wall_us();
   auto& worker = node_->worker;
+  load_.set_most(config_.max_requests);
   load_.tick(now_us);
   worker.counters.load_limit = load_.limit();
   worker.latency.tick(now_us, worker.counters, node_->cluster.moves);

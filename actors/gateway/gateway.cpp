@@ -130,7 +130,11 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
                                   request.reservation, error);
   if (counts && ks != nullptr && !op.waits_for_feed())
     request.latencies = &config_.latencies->of(ks->id, ks->name);
+  if (counts && !op.waits_for_feed())
+    accounts_->begin(op, self_->current_sender(), code == errc::none,
+                     request.accounted);
   if (code != errc::none) {
+    accounts_->end(request.accounted, session, {0, 0, true});
     ended_request rejected{op.verb(), code};
     rejected.is_admitted = false;
     if (counts)
@@ -161,6 +165,9 @@ void gateway_state::on_responses(client_answers& batch) {
     ended.duration_us = now_us - std::min(now_us, held.admitted_us);
     if (request->latencies != nullptr)
       end_request(*node_, request->latencies, ended);
+    accounts_->end(request->accounted, session,
+                   {ended.duration_us, response.execution.ns_of(0),
+                    ended.code != errc::none});
     respond(*request, response, session);
     response.charge = {};
     requests_.remove(id);
@@ -285,9 +292,8 @@ gateway_state::handlers(const admin_actor& admin) {
       on_batch(bytes);
     },
     [this](const traffic_query& in) {
-      auto clients = config_.clients->busiest(in.max_clients, node_->wall_us());
-      return traffic_report{dispatcher_->hot_keys.hottest(in.max_hot_keys),
-                            clients};
+      return traffic_report{
+        config_.clients->busiest(in.max_clients, node_->wall_us())};
     },
     [this](view_atom, view_ptr& next) {
       dispatcher_->view = std::move(next);
@@ -325,6 +331,7 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
     = std::make_shared<request_dispatcher>(config, node, coordinators);
   node->worker.gate = dispatcher_;
   sessions_.emplace(config, node);
+  accounts_.emplace(node);
   node->cluster.callers.gateway_ids[node->worker.index] = self_->id();
   // A crashed gateway leaves its last value behind.
   node->worker.counters.inflight = 0;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/gateway/client_sessions.hpp"
+#include "covey/actors/gateway/native_accounts.hpp"
 #include "covey/actors/gateway/request_decoder.hpp"
 #include "covey/actors/gateway/request_dispatcher.hpp"
 #include "covey/actors/node/grouped.hpp"
@@ -48,6 +49,7 @@ private:
     request_reservation reservation;
     /// Null for a front end, which counts its commands itself.
     keyspace_latencies* latencies = nullptr;
+    native_request accounted;
   };
 
   local_gateway_actor::behavior_type handlers(const admin_actor& admin);
@@ -80,6 +82,7 @@ private:
   std::shared_ptr<request_dispatcher> dispatcher_;
   std::optional<client_sessions> sessions_;
   std::optional<executor_queues> executors_;
+  std::optional<native_accounts> accounts_;
   request_table<in_flight> requests_;
   grouped<client_asker_actor, client_answer> to_local_;
   bool flush_scheduled_ = false;

@@ -5,6 +5,7 @@
 #include "covey/actors/node/clients/client_registry.hpp"
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/actors/node/request_latencies.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <cstddef>
@@ -21,7 +22,7 @@ struct gateway_config {
   /// Of one transaction or command line in a linearizable keyspace.
   size_t max_transaction_bytes = 32 << 20;
   /// Requests in flight in this gateway.
-  uint32_t max_requests = 20'000;
+  core::live_value<uint32_t> max_requests = 20'000;
   /// The size of the requests in flight in all gateways of the node.
   uint64_t max_bytes = 256ull << 20;
   /// Requests in flight per client.
@@ -36,7 +37,7 @@ struct gateway_config {
   /// Total size of all siblings of a key.
   size_t max_record_bytes = 4 << 20;
   uint32_t max_page_bytes = 1 << 20;
-  uint64_t default_timeout_us = 5'000'000;
+  core::live_value<uint64_t> default_timeout_us = 5'000'000;
   uint64_t max_timeout_us = 600'000'000;
   /// A batch of responses is sent as soon as it reaches this size.
   size_t burst_bytes = 256 << 10;

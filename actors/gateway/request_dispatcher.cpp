@@ -36,8 +36,6 @@ errc request_dispatcher::admit(client_op& op, const core::placed_keyspace& ks,
     code = limits.check_limits(op, from.session, text);
   if (code != errc::none)
     return code;
-  if (!op.is<page_read>() && !op.key.empty())
-    hot_keys.note(op.keyspace, op.key);
   held = limits.reserve(op, from.session, now_us);
   if (node_->log->should_log(spdlog::level::debug))
     node_->log->debug("gateway: {} of {:?} in {} for {:?}",
@@ -52,6 +50,11 @@ void request_dispatcher::release(const request_reservation& held,
                                  client_answer& response,
                                  client_session* session, uint64_t now_us) {
   limits.release(held, response, session, now_us);
+  // Only a partition times its pages. Elsewhere, reading is most of their time.
+  if (held.verb == client_verb::scan && !held.is_wait
+      && response.code == errc::none && response.execution.usual_ns == 0)
+    response.execution.set_usual((now_us - std::min(now_us, held.admitted_us))
+                                 * 1000);
   // The client has stopped waiting, so the values are not worth sending.
   if (held.deadline_us < now_us && held.verb != client_verb::put
       && response.code == errc::none && !held.is_patient) {

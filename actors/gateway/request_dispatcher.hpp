@@ -4,7 +4,6 @@
 
 #include "covey/actors/gateway/admission.hpp"
 #include "covey/actors/gateway/executor_queues.hpp"
-#include "covey/core/flow/hot_keys.hpp"
 
 #include <functional>
 #include <string>
@@ -32,9 +31,6 @@ public:
   void send(const caf::actor& port) override;
   void finish(const request_reservation& held, client_answer& response,
               uint64_t now_us) override;
-  void note_key(uint32_t keyspace, std::string_view key) override {
-    hot_keys.note(keyspace, key);
-  }
 
   /// The part of `submit` that native requests share. `ks` is of `view`.
   errc admit(client_op& op, const core::placed_keyspace& ks, origin from,
@@ -48,7 +44,6 @@ public:
 
   view_ptr view;
   admission limits;
-  core::hot_keys hot_keys;
   /// Called whenever the ports' last request has ended. May be empty.
   std::function<void()> on_ports_idle;
 

@@ -20,9 +20,12 @@ void leader_work::run(storage::session& session, task x) {
     ++x.context.random;
     x.context.sender = next.member;
     auto outcome = executor_->run(next.sender, next.batch, x.context);
+    auto times = executor_->take_times();
     if (outcome && outcome->empty())
       break;
-    results.push_back(std::move(outcome));
+    auto& result = results.emplace_back();
+    if (outcome)
+      result = executed_batch{std::move(*outcome), std::move(times)};
   }
   // Garbage is collected in a read-only keyspace, too.
   x.context.read_only = false;

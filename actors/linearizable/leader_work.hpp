@@ -14,6 +14,19 @@ struct received_batch {
   core::batch batch;
 };
 
+/// What the execution of a batch adds to its response.
+struct executed_batch {
+  std::string results;
+  core::execution_times times;
+
+  /// `x` is the batch.
+  void move_to(const received_batch& x, core::batch_response& out) {
+    out.results = std::move(results);
+    if (x.batch.wants_times)
+      out.times = std::move(times);
+  }
+};
+
 /// Lasts for one term, and depends on no replica. While a helper runs it, the
 /// host may only use `meter` and read `batches`.
 class leader_work {
@@ -53,7 +66,7 @@ public:
 
   std::vector<received_batch> batches;
   /// Empty for a batch that its sender has moved on from.
-  std::vector<std::optional<std::string>> results;
+  std::vector<std::optional<executed_batch>> results;
   /// The effects of the last run, if they were large. The entry that completes
   /// them is still open.
   std::vector<core::raft::entry> pieces;

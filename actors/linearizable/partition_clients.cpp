@@ -124,22 +124,26 @@ void partition_clients::begin_transaction(uint64_t id, client_op&& op,
                                           uint64_t deadline_ms) {
   auto x = to_spanning_request(op, request_of(id).form);
   x.deadline_ms = deadline_ms;
-  core::run_across_partitions(
-    steps_, std::move(x), [this, id](core::transaction_outcome outcome) {
-      client_answer answer;
-      if (auto* result = std::get_if<core::operation_result>(&outcome)) {
-        core::routed_completion done{id,
-                                     core::routed_completion::kind::done,
-                                     false,
-                                     {result->status, result->version,
-                                      std::move(result->bytes),
-                                      std::move(result->events)}};
-        read_completion(done, request_of(id).form, answer);
-      } else {
-        answer = to_answer(std::get<core::step_failure>(outcome));
-      }
-      finish(id, std::move(answer));
-    });
+  auto spent_ns = std::make_shared<uint64_t>(0);
+  auto respond = [this, id, spent_ns](core::transaction_outcome outcome) {
+    client_answer answer;
+    if (auto* result = std::get_if<core::operation_result>(&outcome)) {
+      core::routed_completion done{id,
+                                   core::routed_completion::kind::done,
+                                   false,
+                                   {result->status, result->version,
+                                    std::move(result->bytes),
+                                    std::move(result->events)}};
+      read_completion(done, request_of(id).form, answer);
+    } else {
+      answer = to_answer(std::get<core::step_failure>(outcome));
+    }
+    answer.execution.set_usual(*spent_ns);
+    finish(id, std::move(answer));
+  };
+  steps_.charge_to(spent_ns, [&] {
+    core::run_across_partitions(steps_, std::move(x), std::move(respond));
+  });
 }
 
 void partition_clients::submit(uint64_t id, open_request& request,
@@ -238,6 +242,7 @@ void partition_clients::complete(core::routed_completion&& x,
   }
   auto& answer = responses.emplace(request.from);
   read_completion(x, request.form, answer);
+  answer.execution = std::move(x.times);
   if (request.end_slot != 0)
     answer.next_slot = request.end_slot;
   address(request, answer);

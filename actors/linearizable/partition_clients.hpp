@@ -3,10 +3,10 @@
 #pragma once
 
 #include "covey/actors/linearizable/client_translation.hpp"
+#include "covey/actors/linearizable/step_sender.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/linearizable/feed_waits.hpp"
-#include "covey/core/linearizable/transactions/step_channel.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/request_table.hpp"
 
@@ -25,7 +25,7 @@ public:
   /// executed, because its request id may have been forgotten. `steps`
   /// outlives this object.
   partition_clients(node_context_ptr node, uint64_t max_retry_age_us,
-                    core::step_channel& steps, submit_function submit)
+                    step_sender& steps, submit_function submit)
     : node_(std::move(node)), max_retry_age_us_(max_retry_age_us),
       steps_(steps), submit_(std::move(submit)) {}
 
@@ -102,7 +102,7 @@ private:
 
   node_context_ptr node_;
   uint64_t max_retry_age_us_;
-  core::step_channel& steps_;
+  step_sender& steps_;
   submit_function submit_;
   request_table<open_request> open_;
   std::vector<waiting_request> waiting_;

@@ -300,7 +300,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
       held_.push_back({reads_uncommitted ? 0 : group.entries.last_index(),
                        round, response_to(*next, response_kind::executed),
                        memory_});
-      held_.back().response.second.results = std::move(*result);
+      result->move_to(*next, held_.back().response.second);
     }
     recycle((next++)->batch.items);
   }

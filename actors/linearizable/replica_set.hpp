@@ -5,6 +5,7 @@
 #include "covey/actors/linearizable/partition_replica.hpp"
 #include "covey/actors/node/partition_report.hpp"
 #include "covey/core/base/flat_set.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/linearizable/frame_outbox.hpp"
 #include "covey/core/linearizable/host_monitor.hpp"
@@ -38,7 +39,7 @@ struct replica_set_options {
     = std::make_shared<core::replica_budget>();
   /// Of the applied entries that all replicas together retain.
   uint64_t retained_bytes = 128 << 20;
-  uint64_t snapshot_bytes_per_s = 100 << 20;
+  core::live_value<uint64_t> snapshot_bytes_per_s = 100 << 20;
   /// What the followers of all hosts together take while the disk is full.
   uint64_t reserve_bytes = 32 << 20;
   size_t snapshot_page_bytes = 256 << 10;

@@ -299,7 +299,8 @@ void split_runner::finish_op(running_split& split, const client_answer& x,
   auto set = uint64_t{node_->cluster.moves.set_mb_per_s} << 20;
   split.op_id = 0;
   if (x.code == errc::none)
-    driver.on_result(x.reply.view(), now_ms, set != 0 ? set : bytes_per_s_);
+    driver.on_result(x.reply.view(), now_ms,
+                     set != 0 ? set : bytes_per_s_.get());
   else
     driver.on_failure(x.code == errc::disk_full, now_ms);
   note_decision(split);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/linearizable/splits/split_driver.hpp"
 #include "covey/messages/client_operations.hpp"
@@ -16,7 +17,8 @@ namespace covey {
 class split_runner {
 public:
   /// `bytes_per_s` applies unless the operator has set a rate for moves.
-  split_runner(node_context_ptr node, uint64_t bytes_per_s)
+  split_runner(node_context_ptr node,
+               const core::live_value<uint64_t>& bytes_per_s)
     : node_(std::move(node)), bytes_per_s_(bytes_per_s) {}
 
   /// Starts and stops drivers as the epoch and the node's leaders require.
@@ -76,7 +78,7 @@ private:
   void finish_op(running_split& split, const client_answer& x, uint64_t now_ms);
 
   node_context_ptr node_;
-  uint64_t bytes_per_s_;
+  core::live_value<uint64_t> bytes_per_s_;
   /// By era: from when this node proposes to delete the source of a merge.
   std::map<uint64_t, uint64_t> retirements_;
   std::optional<core::end_split> due_retirement_;

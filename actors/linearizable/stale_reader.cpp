@@ -16,7 +16,7 @@ void stale_reader::work::run(storage::session& session, leader_work::task x,
     auto bytes = executor.run(rows, next.batch, x.context, horizon);
     if (bytes.empty())
       break;
-    results.push_back(std::move(bytes));
+    results.push_back({std::move(bytes), executor.take_times()});
   }
   rows.close();
 }
@@ -48,17 +48,17 @@ void stale_reader::collect(turn_budget& budget) {
   needs_long_run_ = work_->meter.has_met_long_operation()
                     && work_->results.size() < batches.size();
   auto next = batches.begin();
-  for (auto& bytes : work_->results) {
-    core::shared_bytes results{std::move(bytes)};
+  for (auto& executed : work_->results) {
+    responses_.push_back(
+      response_to(*next, core::batch_response::kind::executed));
+    executed.move_to(*next, responses_.back().second);
+    const auto& results = responses_.back().second.results;
     core::byte_reader in{results.view()};
     while (in.ok() && in.remaining() > 0)
       ++(core::read_result(in, results).status
              == core::operation_status::deferred
            ? budget.activity.refused_stale_reads
            : budget.activity.stale_reads);
-    responses_.push_back(
-      response_to(*next, core::batch_response::kind::executed));
-    responses_.back().second.results = std::move(results);
     recycle((next++)->batch.items);
   }
   queue_.insert(queue_.begin(), std::make_move_iterator(next),

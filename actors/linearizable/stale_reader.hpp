@@ -49,7 +49,7 @@ private:
     replica_rows rows;
     core::stale_executor executor;
     std::vector<received_batch> batches;
-    std::vector<std::string> results;
+    std::vector<executed_batch> results;
     bool is_lent = false;
   };
 

@@ -30,7 +30,7 @@ void step_sender::send(uint32_t keyspace, const core::part_address& to,
     = node_->wall_us() + (deadline_ms - std::min(deadline_ms, now_ms())) * 1000;
   open_.emplace_hint(
     open_.end(), op.id,
-    open_step{std::move(done), deadline_ms + step_lost_after_ms});
+    open_step{std::move(done), deadline_ms + step_lost_after_ms, account_});
   const auto* ks = find_keyspace(keyspace);
   auto worker = ks != nullptr ? core::worker_of(partition_of(op, *ks),
                                                 node_->worker.count())
@@ -42,13 +42,17 @@ void step_sender::on_answer(const client_answer& x) {
   auto step = open_.extract(x.id);
   if (!step)
     return;
-  auto& done = step.mapped().done;
-  if (x.code != errc::none)
-    return done(x.failure());
-  if (auto reply = core::decode_step_reply(x.reply.view()))
-    return done(std::move(*reply));
-  done(core::step_failure{errc::unavailable, true,
-                          "a partition's reply was lost; retry"});
+  auto& open = step.mapped();
+  if (open.execution_ns)
+    *open.execution_ns += x.execution.ns_of(0);
+  charge_to(std::move(open.execution_ns), [&done = open.done, &x] {
+    if (x.code != errc::none)
+      return done(x.failure());
+    if (auto reply = core::decode_step_reply(x.reply.view()))
+      return done(std::move(*reply));
+    done(core::step_failure{errc::unavailable, true,
+                            "a partition's reply was lost; retry"});
+  });
 }
 
 void step_sender::tick(core::feature_set features) {
@@ -57,8 +61,8 @@ void step_sender::tick(core::feature_set features) {
   for (core::member_index m = 0; m < view_->members(); ++m)
     if (const auto& peer = node_->cluster.peers[m]; peer.up)
       round_trip_ms_ = std::max(round_trip_ms_, peer.distance_us / 1000);
-  for (auto& f : std::exchange(later_, {}))
-    f();
+  for (auto& [f, execution_ns] : std::exchange(later_, {}))
+    charge_to(std::move(execution_ns), f);
   while (!open_.empty() && open_.begin()->second.lost_at_ms <= now_ms())
     open_.extract(open_.begin())
       .mapped()

@@ -42,7 +42,18 @@ public:
             core::transaction_step x, uint64_t deadline_ms,
             std::function<void(core::step_outcome)> done) override;
   void later(std::function<void()> f) override {
-    later_.push_back(std::move(f));
+    later_.emplace_back(std::move(f), account_);
+  }
+
+  /// The nanoseconds for which the steps of a transaction have executed.
+  using account = std::shared_ptr<uint64_t>;
+  /// Calls `f`. The steps that it sends, and those that their callbacks send,
+  /// add to `x` unless that is null.
+  template <class F>
+  void charge_to(account x, const F& f) {
+    account_.swap(x);
+    f();
+    account_.swap(x);
   }
 
   void adopt(view_ptr view) {
@@ -63,6 +74,7 @@ private:
     std::function<void(core::step_outcome)> done;
     /// The operation was lost with a host that has restarted.
     uint64_t lost_at_ms = 0;
+    account execution_ns{};
   };
 
   node_context_ptr node_;
@@ -74,7 +86,8 @@ private:
   core::feature_set features_;
   std::map<uint64_t, open_step> open_;
   std::map<uint32_t, std::vector<client_op>> outgoing_;
-  std::vector<std::function<void()>> later_;
+  std::vector<std::pair<std::function<void()>, account>> later_;
+  account account_;
   core::part_resolver resolver_{*this};
 };
 

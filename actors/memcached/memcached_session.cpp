@@ -30,6 +30,15 @@ bool is_one_of_several_keys(const protocol::reply_form& x) {
          && !x.is_only_key;
 }
 
+/// The name of the text protocol, for all three protocols.
+std::string_view name_of_command(action what, protocol::operation::kind op) {
+  // In the order of the operations. A discard is a set.
+  constexpr std::string_view names[]
+    = {"get",     "touch",  "set",  "add",  "replace", "append",
+       "prepend", "delete", "incr", "decr", "set"};
+  return what == action::flush ? "flush_all" : names[static_cast<size_t>(op)];
+}
+
 } // namespace
 
 struct memcached_session::saved_command {
@@ -45,6 +54,7 @@ struct memcached_session::saved_command {
   bool may_be_declined = false;
   /// A set whose value was skipped. It only removes the old value.
   bool is_oversized = false;
+  request_traces::handle trace;
 };
 
 memcached_session::memcached_session(session_start start, session_config config)
@@ -129,6 +139,7 @@ bool memcached_session::run_item(const protocol::command& x) {
   auto id = keyspace().scope().keyspace;
   if (!allows(x, writes ? keyspace_right::write : keyspace_right::read)) {
     host().end_request(id, host().now_us(), {verb, errc::permission_denied});
+    account(name_of_command(x.what, x.op.what), {}, {0, 0, true});
     return true;
   }
   auto key = x.item_key();
@@ -150,6 +161,8 @@ bool memcached_session::run_item(const protocol::command& x) {
     std::string buffer;
     auto outcome = execute(x.op, item, buffer);
     config_.counters->count(x.op, outcome.what);
+    account(name_of_command(x.what, x.op.what), x.key,
+            {0, 0, outcome.what >= status::too_large});
     reply(x, outcome);
   };
   if (keyspace().visit_local_item(key, writes, run_here))
@@ -157,8 +170,10 @@ bool memcached_session::run_item(const protocol::command& x) {
   procedure_call call{protocol::item_procedure(), protocol::call_of(key, x.op),
                       access, keyspace().group_keys()};
   call.keys.add(key);
-  keyspace().call(std::move(call), while_open([this, saved = save(x, claim())](
-                                                const core::reply& result) {
+  auto saved = save(x, claim());
+  request_traces::scope traced{host().traces(), saved->trace->id};
+  keyspace().call(std::move(call),
+                  while_open([this, saved](const core::reply& result) {
                     finish_item(*saved, result);
                   }));
   return true;
@@ -170,6 +185,7 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   auto result = std::make_shared<saved_command>();
   result->position
     = open(std::move(claim), x.key.size() + x.flags.size() + x.op.value.size());
+  result->trace = host().traces().open();
   result->form = x;
   result->op = x.op;
   result->op.value = {};
@@ -183,8 +199,16 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   return result;
 }
 
+void memcached_session::account_for(const saved_command& x,
+                                    const core::reply& result) {
+  account(name_of_command(x.form.what, x.op.what), x.key,
+          {host().elapsed_us(x.position.started_us), x.trace->execution_ns,
+           result.is_error() || x.is_oversized});
+}
+
 void memcached_session::finish_item(const saved_command& x,
                                     const core::reply& result) {
+  account_for(x, result);
   auto is_discarded = x.is_oversized && !result.is_error();
   host().end_request(keyspace().scope().keyspace, x.position.started_us,
                      {x.writes ? client_verb::put : client_verb::get,
@@ -232,14 +256,16 @@ bool memcached_session::run_flush(const protocol::command& x) {
   config_.counters->add(port_counters::cmd_flush);
   auto delay = std::max<protocol::expiry>(x.op.ttl.value_or(0), 0);
   const auto* ks = keyspace().keyspace();
-  auto respond
-    = while_open([this, saved = save(x, alone)](const core::reply& result) {
-        if (result.is_error())
-          return fail(*saved, result.as_failure());
-        finish(saved->position, [&](std::string& out) {
-          write(saved->form, {}, out);
-        });
-      });
+  auto saved = save(x, alone);
+  request_traces::scope traced{host().traces(), saved->trace->id};
+  auto respond = while_open([this, saved](const core::reply& result) {
+    account_for(*saved, result);
+    if (result.is_error())
+      return fail(*saved, result.as_failure());
+    finish(saved->position, [&](std::string& out) {
+      write(saved->form, {}, out);
+    });
+  });
   // The flush is completed and logged even if the client disconnects.
   auto done = [&port = host(), respond,
                audit = entry_for(

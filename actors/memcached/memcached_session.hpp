@@ -48,6 +48,7 @@ private:
   /// Replies with the refusal unless the user has the right.
   bool allows(const protocol::command& x, core::keyspace_right needed);
   saved_ptr save(const protocol::command& x, key_order::claim claim);
+  void account_for(const saved_command& x, const core::reply& result);
   void finish_item(const saved_command& x, const core::reply& result);
   /// The only function that turns a failure into a Memcached reply.
   void fail(const saved_command& x, request_failure failure);

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/cluster/access/permissions.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -23,6 +25,13 @@ struct audit_entry {
   /// Of an action: started, done, failed or unknown.
   const char* outcome = nullptr;
 };
+
+/// The entry for a client that has presented a certificate: a login, or a
+/// failed one if the certificate is revoked.
+audit_entry certificate_login(const char* port,
+                              const core::transport_identity& peer,
+                              const std::string& address,
+                              const core::access_policy* policy);
 
 struct node_context;
 

@@ -111,8 +111,7 @@ struct keyspace_scope {
     return operation(key, std::move(body));
   }
 
-  /// Unless the keyspace is ordered, `key` is only for the statistics of hot
-  /// keys.
+  /// Unless the keyspace is ordered, `key` does not select the partition.
   client_op at_leader(std::string_view key, partition_operation body,
                       bool writes) const {
     return writes ? operation(key, client_execute{{}, std::move(body)})

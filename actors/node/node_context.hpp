@@ -77,6 +77,13 @@ public:
   const core::member& me() const {
     return me_;
   }
+  request_accounts& accounts() const {
+    return shared_->accounts;
+  }
+  /// This worker's part of `accounts`.
+  request_meter& meter() const {
+    return accounts().of_worker(worker.index);
+  }
   /// `wall_us` at this moment, for a handler that measures its own work.
   uint64_t exact_us() const {
     message_clock::expire();

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 namespace covey {
@@ -34,6 +35,8 @@ struct node_hooks {
   std::function<bool(uint32_t version)> store_version;
   /// This node has adopted an epoch that removes it.
   std::function<void()> on_removed;
+  /// Called with the settings of each epoch, before the actors get its view.
+  std::function<void(const std::map<std::string, std::string>&)> on_settings;
   /// Set if there is an audit log.
   std::function<void(const audit_entry&)> on_audit;
 };

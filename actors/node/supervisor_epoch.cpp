@@ -48,6 +48,8 @@ void supervisor_state::adopt(const epoch_ptr& next) {
   auto view = config.make_view
                 ? config.make_view(before, next)
                 : std::make_shared<const core::cluster_view>(*before, next);
+  if (node->hooks.on_settings)
+    node->hooks.on_settings(next->settings);
   node->replace_view(view);
   ++node->worker.counters.epochs_adopted;
   auto members = std::count_if(next->members.begin(), next->members.end(),

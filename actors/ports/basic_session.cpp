@@ -15,6 +15,8 @@ basic_session::basic_session(session_start start, const std::string& keyspace)
     std::make_shared<connection_flags>()),
     host_(start.host), keyspace_name_(keyspace),
     keyspace_(keyspace_client::for_connection(host_)),
+    accounts_(host_.meter(), activity().labels, start.protocol,
+              std::move(start.endpoint)),
     origin_{{}, {}, std::move(start.address), start.protocol} {
   keyspace_.select({core::keyspace_id(keyspace), {}});
   identify(start.transport);
@@ -29,6 +31,17 @@ void basic_session::update_permissions() {
   users_ = host_.users();
   may_ = {*users_, who_};
   activity().labels.set(client_label::user, who_.name());
+  accounts_.set_user(who_.name());
+}
+
+void basic_session::account(std::string_view command, std::string_view key,
+                            const core::request_cost& cost) {
+  auto weight = accounts_.count(cost, host_.now_us());
+  if (weight <= 0)
+    return;
+  core::accessed_keys keys;
+  keys.add(key);
+  accounts_.sample(command, keyspace_name_, keys, cost, weight);
 }
 
 std::string basic_session::refusal(core::keyspace_right needed) const {

@@ -6,6 +6,7 @@
 #include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/actors/ports/port_host.hpp"
 #include "covey/actors/ports/port_session.hpp"
+#include "covey/actors/ports/session_accounts.hpp"
 
 #include <string>
 #include <utility>
@@ -21,6 +22,8 @@ struct session_start {
   std::string address;
   core::transport_identity transport;
   std::function<void()> on_output;
+  /// The address with the port.
+  std::string endpoint{};
 };
 
 /// A session of a `basic_port`.
@@ -84,6 +87,10 @@ protected:
   void log_in(std::string_view user, std::string_view password,
               std::function<void(core::login_outcome)> done);
 
+  /// Adds a command that has ended to the accounts for `covey top`.
+  void account(std::string_view command, std::string_view key,
+               const core::request_cost& cost);
+
   bool has_open_commands() const {
     return !replies().empty();
   }
@@ -126,6 +133,7 @@ private:
   port_host& host_;
   std::string keyspace_name_;
   keyspace_client keyspace_;
+  session_accounts accounts_;
   /// Without the user and the password.
   login_attempt origin_;
   core::credentials who_;

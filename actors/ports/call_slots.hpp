@@ -19,6 +19,7 @@ struct call_slots {
       auto to = std::exchange(done, nullptr);
       arguments = core::argument_list{};
       own_key.assign({});
+      request_traces::scope traced{slots.traces, trace, execution_ns};
       slots.owned_calls.release(*this);
       to(std::move(x));
     }
@@ -26,10 +27,13 @@ struct call_slots {
     call_slots& slots;
     core::key_bytes own_key;
     reply_to done;
+    uint64_t trace = 0;
   };
 
-  explicit call_slots(keyspace_host& host) : to_leaders(host) {}
+  explicit call_slots(keyspace_host& host)
+    : traces(host.traces()), to_leaders(host) {}
 
+  request_traces& traces;
   core::slot_pool<owned_call> owned_calls;
   core::slot_pool<call_lane> lanes;
   leader_requests to_leaders;

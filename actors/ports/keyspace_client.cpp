@@ -86,12 +86,16 @@ void overwrite_in_port(keyspace_host& host, pending_call& x) {
   });
 }
 
-/// Sends a request whose result is an encoded reply.
-void ask_for_reply(keyspace_host& host, client_op op, reply_to done) {
+/// Sends a request whose result is an encoded reply. `call`, if any, gets its
+/// execution time.
+void ask_for_reply(keyspace_host& host, client_op op, reply_to done,
+                   pending_call* call = nullptr) {
   auto keyspace = op.keyspace;
   auto at_leader = op.is<partition_operation>();
-  host.ask(std::move(op), [&host, keyspace, at_leader,
+  host.ask(std::move(op), [&host, keyspace, at_leader, call,
                            done = std::move(done)](client_answer& a) mutable {
+    if (call != nullptr)
+      call->execution_ns = a.execution.ns_of(0);
     auto decoded = core::decode_reply(a.reply.view());
     auto result = a.code == errc::none && decoded
                     ? std::move(*decoded)
@@ -352,6 +356,10 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   own.may_be_stale = x.may_be_stale;
   own.has_leader = x.keys.has_leader();
   own.slot = x.keys.slot();
+  // The call's request may be shared, so the call adds its own time.
+  own.trace = slots.traces.current_id();
+  own.execution_ns = 0;
+  request_traces::scope untraced{slots.traces, 0};
   start(own, keyspace());
 }
 
@@ -398,7 +406,7 @@ void keyspace_client::start(pending_call& x, const core::keyspace* ks) const {
     return connection_->pipeline->add(x, ks);
   auto op = scope_.mutate(x.key, core::encode(x.arguments));
   drop_large_arguments(x);
-  ask_for_reply(*host_, std::move(op), finisher_of(x));
+  ask_for_reply(*host_, std::move(op), finisher_of(x), &x);
 }
 
 void keyspace_client::call_atomically(atomic_calls x, reply_to done) const {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/clients/request_accounts.hpp"
 #include "covey/actors/ports/request_board.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/flow/client_memory.hpp"
@@ -69,6 +70,7 @@ public:
   virtual uint64_t date_ms() const = 0;
   virtual uint64_t random() = 0;
   virtual const core::client_memory& memory() const = 0;
+  virtual request_meter& meter() = 0;
   /// The size limit of one reply.
   virtual size_t most_answer_bytes() const {
     return 32 << 20;
@@ -92,8 +94,12 @@ public:
   call_slots& calls() {
     return *calls_;
   }
+  request_traces& traces() {
+    return traces_;
+  }
 
 private:
+  request_traces traces_;
   std::unique_ptr<call_slots> calls_;
 };
 

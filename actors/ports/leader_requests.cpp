@@ -51,7 +51,7 @@ void leader_requests::add(call_lane& from, bool may_share) {
     may_share = may_share && x->access == first.access;
   }
   from.sent = own.calls;
-  if (!may_share || !count_key_ || own.bytes > max_shared_request_bytes
+  if (!may_share || !shares_ || own.bytes > max_shared_request_bytes
       || (first.access != call_access::gets
           && first.access != call_access::sets))
     return send(own);
@@ -73,10 +73,7 @@ void leader_requests::join(const request& own) {
   if (shared.calls + own.calls > max_shared_calls
       || shared.bytes + own.bytes > max_shared_request_bytes)
     return send(std::exchange(shared, own));
-  auto& lane = *own.lanes.first();
-  const auto& call = *lane.calls.first();
-  count_key_(call.scope.keyspace, call.key);
-  shared.lanes.push_back(lane);
+  shared.lanes.push_back(*own.lanes.first());
   shared.calls += own.calls;
   shared.bytes += own.bytes;
 }

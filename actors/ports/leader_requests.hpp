@@ -6,7 +6,6 @@
 #include "covey/actors/ports/call_pipeline.hpp"
 #include "covey/core/linearizable/operation.hpp"
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,14 +17,11 @@ namespace covey {
 /// keyspace with splits or transactions.
 class leader_requests {
 public:
-  using key_counter = std::function<void(uint32_t, std::string_view)>;
-
   explicit leader_requests(keyspace_host& host) : host_(host) {}
 
   /// From now on lanes share requests, and the caller must call `flush`.
-  /// `count_key` gets the keyspace and key of each lane that joins a request.
-  void share(key_counter count_key) {
-    count_key_ = std::move(count_key);
+  void share() {
+    shares_ = true;
   }
   /// Sends as many of the lane's calls as fit into a request.
   void add(call_lane& from, bool may_share);
@@ -51,8 +47,7 @@ private:
   void send(const request& x);
 
   keyspace_host& host_;
-  /// Empty while lanes do not share.
-  key_counter count_key_;
+  bool shares_ = false;
   std::vector<request> open_;
   core::flat_table<size_t> positions_;
   // Reused to avoid allocations.

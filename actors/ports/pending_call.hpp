@@ -56,6 +56,8 @@ struct pending_call {
   uint16_t slot = 0;
   keyspace_scope scope;
   pending_call* next = nullptr;
+  /// How long its executor has run it, once it has finished. 0: not measured.
+  uint64_t execution_ns = 0;
 };
 
 } // namespace covey

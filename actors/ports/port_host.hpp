@@ -43,6 +43,8 @@ public:
   virtual void audit(const audit_entry& x) = 0;
   /// Monotonic, as of the last `refresh`.
   virtual uint64_t now_us() const = 0;
+  /// The time since that `now_us`, as of the message that is being handled.
+  virtual uint64_t elapsed_us(uint64_t since_us) const = 0;
   /// The worker was paused until a moment ago, so clients may have given up the
   /// commands that it reads now.
   virtual bool has_just_resumed() const {

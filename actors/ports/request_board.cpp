@@ -37,6 +37,7 @@ void request_board::add(client_op&& op, answer_to&& done, uint64_t now_us) {
     queue_.add(x, lane, op.payload().size() + op.page_bytes());
   x.op.emplace(std::move(op));
   x.done.swap(done);
+  x.trace = traces_.current_id();
   x.deadline_us = now_us + max_admission_wait_us;
 }
 
@@ -96,6 +97,8 @@ void request_board::conclude(row& x, client_answer& a, uint64_t now_us) {
   answer_to done;
   done.swap(x.done);
   x.op.reset();
+  request_traces::scope traced{traces_, x.trace,
+                               x.trace != 0 ? a.execution.ns_of(0) : 0};
   queue_.remove(x);
   rows_.release(x);
   done(a);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/ports/request_traces.hpp"
 #include "covey/core/base/slot_pool.hpp"
 #include "covey/core/flow/request_queue.hpp"
 #include "covey/messages/request_gate.hpp"
@@ -19,8 +20,9 @@ using answer_to = std::function<void(client_answer&)>;
 /// and those it refuses without executing them are retried.
 class request_board {
 public:
-  explicit request_board(std::shared_ptr<request_gate> gate)
-    : gate_(std::move(gate)) {}
+  /// `traces` outlives the board.
+  request_board(std::shared_ptr<request_gate> gate, request_traces& traces)
+    : gate_(std::move(gate)), traces_(traces) {}
   /// Releases the reservations of the requests in flight.
   ~request_board();
   request_board(const request_board&) = delete;
@@ -47,6 +49,7 @@ private:
   struct row : core::pool_slot, core::request_queue::request {
     std::optional<client_op> op;
     answer_to done;
+    uint64_t trace = 0;
     /// Nothing is sent after this.
     uint64_t deadline_us = 0;
     bool is_in_flight = false;
@@ -57,6 +60,7 @@ private:
   void conclude(row& x, client_answer& a, uint64_t now_us);
 
   std::shared_ptr<request_gate> gate_;
+  request_traces& traces_;
   core::slot_pool<row> rows_;
   core::request_queue queue_;
 };

@@ -46,6 +46,7 @@ void running_command::finish_with_text(core::reply::kind what,
 
 void running_command::before_change() {
   summarize_command(*started.spec, arguments, summary);
+  saved_key.assign(key.substr(0, max_reused_line_bytes));
 }
 
 void running_command::end(const core::reply& x,
@@ -57,7 +58,15 @@ void running_command::end(const core::reply& x,
     text.reset();
   // Any other command may have worked for long in the current handler.
   auto has_run_elsewhere = is_call && (has_leader || text);
-  auto now_us = has_run_elsewhere ? host.now_us() : host.exact_us();
+  auto now_us = host.now_us();
+  // The time slicer reads the clock after each long step, so the time since the
+  // last reading is this command's.
+  if (!has_run_elsewhere) {
+    auto step_us = std::exchange(now_us, host.exact_us());
+    execution_ns += (now_us - step_us) * 1000;
+  }
+  if (trace)
+    execution_ns += trace->execution_ns;
   // A small value can give a large reply, as with SRANDMEMBER.
   if (!has_run_elsewhere && is_call && access == call_access::reads)
     host.slicer().note_long_step();
@@ -70,6 +79,8 @@ void running_command::end(const core::reply& x,
 
 void command_slots::release(running_command& x) {
   x.session.reset();
+  x.trace.reset();
+  x.execution_ns = 0;
   x.started.audit.reset();
   x.started.transaction.reset();
   if (!x.claim.keys.others.empty())

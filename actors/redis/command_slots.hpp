@@ -36,6 +36,10 @@ struct running_command final : pending_call, core::pool_slot {
   bool is_call = false;
   /// For the slow log. Empty as long as `arguments` has the command line.
   std::string summary;
+  /// Of a call with a `summary`, whose `key` is no longer valid.
+  core::key_bytes saved_key;
+  /// Null for a call, and for a command that is only queued or refused.
+  request_traces::handle trace;
 };
 
 /// A continuation holds only the ID or the address of a slot, so it needs no

@@ -258,7 +258,8 @@ void set_notifications(redis_host& host, const std::string& text,
          }))
     return done(
       reply::error("ERR keyspace notifications need a keyspace with the policy "
-                   "'linearizable': create one with --serves redis:N"));
+                   "'linearizable': create one with 'covey keyspace add NAME "
+                   "--serves redis:N'"));
   host.pubsub().changes().set_flags(*flags, [done] {
     done(reply::ok());
   });
@@ -295,7 +296,8 @@ void config(redis_host& host, const node_command& command,
   else
     done(reply::error(
       "ERR only CONFIG GET <pattern>, RESETSTAT and SET of one slowlog option "
-      "or notify-keyspace-events are supported: change settings in the node's "
+      "or notify-keyspace-events are supported: change other settings with "
+      "'covey settings set', or in the node's "
       "configuration file"));
 }
 

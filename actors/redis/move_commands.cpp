@@ -36,7 +36,8 @@ public:
       fail(reply::error(
         "ERR the destination has the policy 'mergeable', where replicas cannot "
         "agree that a key is missing: use COPY with REPLACE, or a keyspace "
-        "with the policy 'linearizable'"));
+        "with the policy 'linearizable' from 'covey keyspace add NAME --serves "
+        "redis:N'"));
       return;
     }
     call_.keyspace().read(from(),

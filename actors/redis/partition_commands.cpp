@@ -146,9 +146,11 @@ void run_deferred(redis_host& host,
                   const std::shared_ptr<prepared_exec>& exec) {
   while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
     if (!host.slicer().has_time())
-      return host.slicer().run([&host, exec] {
-        run_deferred(host, exec);
-      });
+      return host.slicer().run(
+        [&host, exec, trace = host.traces().current_id()] {
+          request_traces::scope traced{host.traces(), trace};
+          run_deferred(host, exec);
+        });
     auto [position, request] = std::move(exec->deferred.front());
     exec->deferred.pop_front();
     exec->awaited = 2;

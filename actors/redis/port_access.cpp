@@ -181,8 +181,8 @@ port_access::file_check port_access::check_file(const login_attempt& x) {
   for (const auto& hash : hashes)
     if (network::is_same_secret(given, hash))
       return {login_outcome::accepted, {x.user, hash}, {}};
-  limits->file_guesses.charge(key, now_ms());
-  return {login_outcome::wrong, {}, std::move(key)};
+  limits->file_guesses.charge_once(key, given, now_ms());
+  return {login_outcome::wrong, {}, std::move(key), std::move(given)};
 }
 
 void port_access::report_failure(const login_attempt& x,
@@ -228,7 +228,8 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
       && in_file.outcome != login_outcome::accepted)
     return login_error(in_cluster.outcome);
   if (!in_file.charged.empty())
-    host_.shared().logins.lock()->file_guesses.refund(in_file.charged);
+    host_.shared().logins.lock()->file_guesses.refund_once(in_file.charged,
+                                                           in_file.guess);
   auto session = host_.sessions().find(client);
   if (session == host_.sessions().end())
     return reply::error("ERR the connection is closed");

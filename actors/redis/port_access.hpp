@@ -77,6 +77,8 @@ private:
     core::users_file::entry entry;
     /// The key of `login_limits::file_guesses` that was charged, if any.
     std::string charged;
+    /// The guess that it was charged for.
+    std::string guess{};
   };
 
   uint64_t now_ms() const {

@@ -27,11 +27,11 @@ port_monitor::counters_of(const core::command_spec& spec) {
 
 void port_monitor::end(const running_command& command,
                        const redis_client& client, const core::reply& result,
-                       uint64_t now_us) {
+                       uint64_t execution_us, uint64_t now_us) {
   const auto& x = command.started;
   if (result.is_error())
     statistics.count_error(result.text);
-  if (x.spec->has(flag::hidden) || (x.is_queued && !result.is_error()))
+  if (x.spec->has(flag::hidden))
     return;
   auto& counters = counters_of(*x.spec);
   if (x.is_rejected) {
@@ -40,16 +40,12 @@ void port_monitor::end(const running_command& command,
   }
   ++counters.calls;
   counters.failed += result.is_error() ? 1 : 0;
-  // The time of a blocking command is mostly spent waiting for other clients.
-  if (x.spec->has(flag::blocking))
-    return;
-  auto duration_us = now_us - x.started_us;
-  counters.duration_us += duration_us;
-  if (!slow_commands.is_slow(duration_us))
+  counters.duration_us += execution_us;
+  if (!slow_commands.is_slow(execution_us))
     return;
   auto& entry = entry_buffer_;
   entry.date_ms = host_.date_ms();
-  entry.duration_us = duration_us;
+  entry.duration_us = execution_us;
   if (command.summary.empty())
     summarize_command(*x.spec, command.arguments, entry.summary);
   else

@@ -28,14 +28,24 @@ public:
   explicit port_monitor(redis_host& host)
     : commands(host), keys(host), host_(host) {}
 
+  /// Not for a command that was queued. As in Redis, the statistics and the
+  /// slow log have the execution time, without any waiting.
   void end(const running_command& command, const redis_client& client,
-           const core::reply& result, uint64_t now_us);
+           const core::reply& result, uint64_t execution_us, uint64_t now_us);
   /// `spec` is a row of `redis_commands`.
   core::port_statistics::command_counters&
   counters_of(const core::command_spec& spec);
   void reset_statistics() {
     counters_.clear();
     statistics = {};
+  }
+
+  /// Passes on the node's setting if it has changed, so that CONFIG SET lasts
+  /// until then.
+  void follow_threshold(int64_t configured_us) {
+    if (configured_us != configured_threshold_us_)
+      slow_commands.threshold_us = node_slow_commands.threshold_us
+        = configured_threshold_us_ = configured_us;
   }
 
   /// On the first worker: moves the new slow commands of all workers to the
@@ -62,6 +72,7 @@ private:
   std::vector<core::port_statistics::command_counters*> counters_;
   const core::command_spec* first_row_ = redis_commands().rows().data();
   core::slow_log::entry entry_buffer_;
+  int64_t configured_threshold_us_ = slow_commands.threshold_us;
 };
 
 } // namespace covey::redis

@@ -225,7 +225,7 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
                          std::vector<std::string>& arguments) {
   if (!spec.has(flag::script))
     return {};
-  if (!resolve_script(spec, arguments, call.host.scripts(), call.client))
+  if (!resolve_script(spec, arguments, call.host, call.client))
     return reply::error(no_such_script);
   auto may_flush = call.client.rights->has(core::keyspace_right::admin,
                                            call.client.database);
@@ -297,8 +297,8 @@ reply needs_linearizable(const core::command_spec& spec) {
   return reply::error(
     "ERR the command '" + std::string{spec.name}
     + "' needs a keyspace with the policy 'linearizable': "
-      "start a new node with --preset=redis, or create such a "
-      "keyspace with --serves redis:N");
+      "start a new node with --preset=redis, or give database N a new, empty "
+      "keyspace with 'covey keyspace add NAME --serves redis:N'");
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {

@@ -46,6 +46,17 @@ void note_start(redis_host& host, const connection_state& connection,
     out.transaction = queued_commands(host, connection);
 }
 
+core::request_cost cost_of(const running_command& x, const reply& result,
+                           uint64_t now_us) {
+  auto duration_us = now_us - x.started.started_us;
+  // The time for which a command is blocked is up to other clients.
+  if (x.started.spec->has(flag::blocking))
+    duration_us = x.execution_ns < core::execution_times::unknown
+                    ? std::min(duration_us, x.execution_ns / 1000)
+                    : 0;
+  return {duration_us, x.execution_ns, result.is_error()};
+}
+
 size_t argument_bytes(const std::vector<std::string>& xs) {
   size_t result = 0;
   for (const auto& x : xs)
@@ -286,6 +297,8 @@ void redis_session::run(redis_request& request, running_command& command) {
     started.audit
       = host_.access().audit(state_->client, request, state_->client.database);
   }
+  begin_trace(*state_, request, command);
+  request_traces::scope traced{host_.traces(), command.trace->id};
   auto done = [&slots = host_.slots(), id = command.id](const reply& x) {
     if (auto* found = slots.commands.find(id))
       found->end(x);
@@ -298,7 +311,13 @@ void redis_session::end_command(running_command& command, const reply& x,
                                 std::optional<std::string_view> text,
                                 uint64_t now_us) {
   auto number = command.number;
-  host_.monitor().end(command, state_->client, x, now_us);
+  // A queued command counts as a part of its EXEC.
+  if (!command.started.is_queued || x.is_error()) {
+    auto cost = cost_of(command, x, now_us);
+    host_.monitor().end(command, state_->client, x, cost.execution_ns / 1000,
+                        now_us);
+    accounts_.count(command, state_->client, cost, now_us);
+  }
   order_.end(number, command.claim);
   host_.slots().release(command);
   finish(number, x, text);

@@ -4,6 +4,7 @@
 
 #include "covey/actors/ports/port_session.hpp"
 #include "covey/actors/ports/rate_pause.hpp"
+#include "covey/actors/redis/command_accounts.hpp"
 #include "covey/actors/redis/command_order.hpp"
 #include "covey/actors/redis/command_slots.hpp"
 #include "covey/core/redis/resp_parser.hpp"
@@ -90,6 +91,7 @@ private:
   bool is_holding_ = false;
   command_order order_{host_, *state_};
   rate_pause pause_{*this};
+  command_accounts accounts_{host_};
 };
 
 } // namespace covey::redis

@@ -33,7 +33,7 @@ std::optional<std::vector<std::string>>
 to_step(redis_host& host, const redis_client& client, redis_request& command) {
   const auto& spec = *command.spec;
   if (spec.has(flag::script)
-      && !resolve_script(spec, command.arguments, host.scripts(), client))
+      && !resolve_script(spec, command.arguments, host, client))
     return std::nullopt;
   auto step = std::exchange(command.arguments, {});
   if (!spec.single_key_form.empty())
@@ -106,7 +106,9 @@ void redis_transaction::go_on() {
   while (begun_ < left_.size()
          && bytes_ <= host_.max_transaction_reply_bytes()) {
     if (!host_.slicer().has_time()) {
-      host_.slicer().run([self = shared_from_this()] {
+      auto trace = host_.traces().current_id();
+      host_.slicer().run([self = shared_from_this(), trace] {
+        request_traces::scope traced{self->host_.traces(), trace};
         self->go_on();
       });
       return;

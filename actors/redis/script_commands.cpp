@@ -29,8 +29,7 @@ reply load_script(redis_host& host, const std::string& user,
 
 /// EVAL, EVALSHA and their read-only forms.
 void eval(redis_call& call) {
-  if (!resolve_script(*call.spec, call.arguments, call.host.scripts(),
-                      call.client)) {
+  if (!resolve_script(*call.spec, call.arguments, call.host, call.client)) {
     call.done(reply::error(no_such_script));
     return;
   }
@@ -40,7 +39,8 @@ void eval(redis_call& call) {
   if (error == nullptr && *keys > 1)
     error
       = "ERR scripts with several keys are not supported by this keyspace's "
-        "policy: use one script per key, or a linearizable keyspace";
+        "policy: use one script per key, or a linearizable keyspace from "
+        "'covey keyspace add NAME --serves redis:N'";
   if (error != nullptr) {
     call.done(reply::error(error));
     return;

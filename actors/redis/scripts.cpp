@@ -122,14 +122,19 @@ void use_released_kinds(reply& x) {
 } // namespace
 
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments, known_scripts& cache,
+                    std::vector<std::string>& arguments, redis_host& host,
                     const redis_client& client) {
-  if (!spec.has(flag::by_hash))
-    cache.remember(network::sha1(arguments[1]), arguments[1]);
-  else if (const auto* source = cache.find(core::lower(arguments[1])))
+  auto is_hash = spec.has(flag::by_hash);
+  auto sha = is_hash ? core::lower(arguments[1]) : network::sha1(arguments[1]);
+  if (!is_hash)
+    host.scripts().remember(sha, arguments[1]);
+  else if (const auto* source = host.scripts().find(sha))
     arguments[1] = *source;
   else
     return false;
+  if (auto* trace = host.traces().current();
+      trace != nullptr && trace->script.empty())
+    trace->script = std::move(sha);
   core::attach_rights(arguments[1], *client.rights, client.database);
   return true;
 }

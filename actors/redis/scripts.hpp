@@ -12,7 +12,7 @@ namespace covey::redis {
 
 struct redis_client;
 
-class known_scripts;
+class redis_host;
 
 /// The internal form of EVAL for a user who may not run FLUSHDB.
 inline constexpr std::string_view eval_without_flush = "eval|no-flush";
@@ -34,10 +34,10 @@ core::reply run_script_on_rows(core::database& db,
                                const std::vector<std::string>& arguments);
 
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
-/// source, and attaches the client's rights. Returns false if the SHA-1 is
-/// unknown.
+/// source, and attaches the client's rights. Notes the SHA-1 in the current
+/// trace. Returns false if the SHA-1 is unknown.
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments, known_scripts& cache,
+                    std::vector<std::string>& arguments, redis_host& host,
                     const redis_client& client);
 
 /// Adds every command that runs at the data, including scripts.

@@ -25,7 +25,8 @@ struct login_limits {
 /// lock.
 struct shared_port_state {
   shared_port_state(uint32_t workers, uint64_t client_bytes,
-                    uint64_t message_bytes, uint64_t max_clients)
+                    uint64_t message_bytes,
+                    const core::live_value<uint64_t>& max_clients)
     : client_buffers(
       std::make_shared<core::node_budget>(client_bytes, workers)),
       unsent_messages(

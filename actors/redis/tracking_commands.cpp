@@ -81,7 +81,8 @@ reply check_tracking(redis_call& call, const tracking_options& options) {
   if (!has_leaders(call.host, scope_of(call.host, call.client).keyspace))
     return reply::error(
       "ERR CLIENT TRACKING needs a keyspace with the policy 'linearizable': "
-      "select one, or turn off client-side caching");
+      "select one, create one with 'covey keyspace add NAME --serves redis:N', "
+      "or turn off client-side caching");
   return {};
 }
 

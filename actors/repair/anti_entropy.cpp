@@ -123,13 +123,13 @@ private:
   void tick() {
     const auto& config = cx_.config;
     auto rate = clients_.look(cx_.node->worker.operations())
-                  ? config.busy_bytes_per_s
-                  : config.bytes_per_s;
+                  ? config.busy_bytes_per_s.get()
+                  : config.bytes_per_s.get();
     auto is_remote = session_
                      && cx_.view->at(session_->task.peer).data_centre
                           != cx_.node->me().data_centre;
-    if (is_remote && config.far_bytes_per_s != 0)
-      rate = std::min(rate, config.far_bytes_per_s);
+    if (auto far = config.far_bytes_per_s.get(); is_remote && far != 0)
+      rate = std::min(rate, far);
     cx_.budget.set_rate(rate);
     // Such a session could block the others for hours. Its results are kept.
     if (is_remote && is_running(reason::periodic)

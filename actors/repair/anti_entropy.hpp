@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/leaderless/repair/exchange.hpp"
 #include "covey/messages/exchange.hpp"
 #include "covey/messages/handles.hpp"
@@ -17,10 +18,10 @@ struct anti_entropy_config {
   /// Between two periodic sessions with a peer.
   uint64_t interval_ms = 60'000;
   /// To and from all peers together, without and under client load.
-  uint64_t bytes_per_s = 32ull << 20;
-  uint64_t busy_bytes_per_s = 4ull << 20;
+  core::live_value<uint64_t> bytes_per_s = 32ull << 20;
+  core::live_value<uint64_t> busy_bytes_per_s = 4ull << 20;
   /// A further limit for sessions with another data centre; 0: none.
-  uint64_t far_bytes_per_s = 0;
+  core::live_value<uint64_t> far_bytes_per_s = 0;
   core::exchange_config exchange;
   /// Sessions of peers that are served at once, and open questions of each.
   uint32_t max_sessions = 8;

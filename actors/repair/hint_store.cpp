@@ -65,9 +65,12 @@ void hint_store_state::give_up_late(core::member_index m) {
 
 core::token_bucket* hint_store_state::far_budget(core::member_index m) {
   const auto& there = view->at(m).data_centre;
-  if (config.far_bytes_per_s == 0 || there == node->me().data_centre)
+  auto rate = config.far_bytes_per_s.get();
+  if (rate == 0 || there == node->me().data_centre)
     return nullptr;
-  return &far_budgets_.try_emplace(there, config.far_bytes_per_s).first->second;
+  auto& budget = far_budgets_.try_emplace(there, rate).first->second;
+  budget.set_rate(rate);
+  return &budget;
 }
 
 void hint_store_state::go_on(core::member_index m) {
@@ -283,7 +286,7 @@ void hint_store_state::sweep_shard(core::member_index m, uint32_t shard,
 
 void hint_store_state::tick() {
   busy_ = clients_.look(node->worker.operations());
-  auto rate = busy_ ? config.busy_bytes_per_s : config.bytes_per_s;
+  auto rate = busy_ ? config.busy_bytes_per_s.get() : config.bytes_per_s.get();
   budget_.set_rate(rate);
   auto oldest = oldest_of_all_ms();
   auto now = now_ms();

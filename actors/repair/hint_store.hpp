@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/flow/backoff.hpp"
 #include "covey/core/flow/foreground.hpp"
 #include "covey/core/flow/token_bucket.hpp"
@@ -22,10 +23,10 @@ namespace covey {
 
 struct hint_store_config {
   /// To all members together, while clients ask for nothing, and beside them.
-  uint64_t bytes_per_s = 32ull << 20;
-  uint64_t busy_bytes_per_s = 4ull << 20;
+  core::live_value<uint64_t> bytes_per_s = 32ull << 20;
+  core::live_value<uint64_t> busy_bytes_per_s = 4ull << 20;
   /// Of that, to each other data centre; 0: no bound of its own.
-  uint64_t far_bytes_per_s = 0;
+  core::live_value<uint64_t> far_bytes_per_s = 0;
   /// Of records on their way to one member.
   uint32_t page_bytes = 512 * 1024;
   /// The same beside requests, which wait while a page is read or written.

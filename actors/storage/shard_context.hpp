@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -32,13 +33,13 @@ struct storage_shard_config {
   size_t max_waiting = 16'384;
   size_t max_waiting_bytes = 64 << 20;
   size_t max_key_bytes = 1024;
-  uint32_t max_siblings = 64;
+  core::live_value<uint32_t> max_siblings = 64;
   /// Limit on one value in a mergeable keyspace.
   size_t max_value_bytes = 1 << 20;
   /// Limit on the total size of a key's siblings.
   size_t max_record_bytes = 4 << 20;
   /// After this delay, a put may have been retried on another replica.
-  uint64_t put_patience_us = 100'000;
+  core::live_value<uint64_t> put_patience_us = 100'000;
   /// Writes are rejected while more than this is committed but not flushed.
   uint64_t max_unflushed_bytes = 256ull << 20;
   uint64_t max_drift_us = 60'000'000;

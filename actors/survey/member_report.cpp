@@ -8,7 +8,6 @@ namespace covey {
 namespace {
 
 constexpr int max_reported_replicas = 8192;
-constexpr size_t max_reported_key_bytes = 256;
 constexpr int max_reported_arguments = 8;
 
 /// A leader's row says the most, so the followers' rows are cut first.
@@ -40,9 +39,6 @@ wire::MemberReport member_report(const node_context& node,
     if (is_reported(x))
       *own.add_statistics() = x;
   *own.mutable_hot_keys() = status.hot_keys();
-  for (auto& x : *own.mutable_hot_keys())
-    if (x.key().size() > max_reported_key_bytes)
-      x.set_key(x.key().substr(0, max_reported_key_bytes) + "...");
   for (auto& x : slow.commands) {
     if (auto excess = x.arguments_size() - max_reported_arguments; excess > 0) {
       x.mutable_arguments()->DeleteSubrange(max_reported_arguments, excess);

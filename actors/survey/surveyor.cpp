@@ -119,6 +119,7 @@ void surveyor_state::read_slow_log(wire::StatusReply status) {
   own_status_ = std::move(status);
   auto finish = [this](slow_command_list slow) {
     own_report_ = member_report(*node_, own_status_, std::move(slow));
+    load_.report(*node_, now_ms(), own_report_);
     own_report_expiry_ms_ = now_ms() + report_lifetime_ms;
     send_reports();
     finish_if_due();
@@ -180,6 +181,7 @@ surveyor_state::start(const node_context_ptr& node,
     [this](tick_atom) {
       finish_if_due();
       backups_->tick(now_ms());
+      load_.tick(*node_, now_ms());
       if (now_ms() >= last_survey_expiry_ms_)
         last_survey_ = nullptr;
     },

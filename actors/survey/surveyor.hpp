@@ -1,10 +1,12 @@
-// The surveyor: collects a report from every member for the console and the
-// balancer, when they ask (docs/internals/design/console.md).
+// The surveyor: collects a report from every member for the console,
+// `covey top` and the balancer, when they ask
+// (docs/internals/design/console.md).
 
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/survey/backup_register.hpp"
+#include "covey/actors/survey/load_recorder.hpp"
 #include "covey/actors/survey/peer_surveyors.hpp"
 #include "covey/messages/handles.hpp"
 
@@ -67,6 +69,7 @@ private:
   surveyor_collaborators with_;
   peer_surveyors peers_;
   std::optional<backup_register> backups_;
+  load_recorder load_;
   std::optional<round> round_;
   survey_ptr last_survey_;
   uint64_t last_survey_expiry_ms_ = 0;

@@ -2,12 +2,16 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/unused_databases.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/cluster_plan.hpp"
+#include "covey/client/description/data_guard.hpp"
+#include "covey/client/description/member_settings.hpp"
 #include "covey/client/description/member_tls.hpp"
 #include "covey/client/description/saved_description.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/client/description/user_secrets.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -41,7 +45,7 @@ public:
       ini::read_config_file(opts_.file == "-" ? "/dev/stdin" : opts_.file),
       errors_);
     if (errors_.empty() && wanted_.keyspaces.empty() && wanted_.users.empty()
-        && !wanted_.is_enforced)
+        && wanted_.settings.empty() && !wanted_.is_enforced)
       errors_.add(0, "describes nothing; 'covey describe' prints an example");
     if (!errors_.empty())
       return refuse(exits::usage);
@@ -49,12 +53,14 @@ public:
       return report("apply", error);
     plan_keyspaces();
     plan_users();
-    for (const auto& x : plan_->steps())
-      if (x.deletes_data && !opts_.apply.deletes_data
-          && !opts_.apply.is_dry_run)
-        errors_.add(
-          0, x.lines.front()
-               + ", which deletes data; add --delete-data to allow that");
+    plan_settings();
+    guard_data();
+    if (errors_.empty()) {
+      if (auto error = check_with_cluster(); error.code == errc::change_refused)
+        errors_.add(0, error.text);
+      else if (error.code != errc::none)
+        return report("apply", error);
+    }
     create_secrets();
     return errors_.empty() ? carry_out() : refuse(exits::rejected);
   }
@@ -80,7 +86,10 @@ private:
       failure error{static_cast<errc>(status.code()), status.text()};
       if (error.code == errc::none)
         plan_ = cluster_plan::begin(opts_, kv_, error);
-      if (error.code == errc::none && !opts_.apply.is_dry_run)
+      // A node of 0.5.0 cannot have a majority confirm its state.
+      if (error.code == errc::none
+          && (!opts_.apply.is_dry_run
+              || (opts_.apply.checks && !plan_->is_atomic())))
         error = why_not_formed(status, plan_->epoch());
       if (exit_code(error.code) != exits::unavailable
           || std::chrono::steady_clock::now() >= end)
@@ -99,9 +108,14 @@ private:
   void plan_keyspaces() {
     const auto before = core::target_of(plan_->epoch());
     auto was_shared = !plan_->shared_keyspace().empty();
+    // A later keyspace can change the replication of an earlier one.
+    std::map<std::string, decltype(core::keyspace::replication)> added;
     for (const auto& name : keyspaces_in_order(wanted_, before)) {
       const auto& x = wanted_.keyspaces.at(name);
       note(x.line, plan_->set_keyspace(name, x));
+      note_omitted_quotas(name, x);
+      if (auto next = plan_->keyspace(name))
+        added[name] = next->replication;
     }
     if (!was_shared)
       note(0, plan_->shared_keyspace());
@@ -114,7 +128,7 @@ private:
       auto next = plan_->keyspace(ks.name);
       auto is_unwanted
         = !is_listed && opts_.apply.prunes && !wanted_.keyspaces.empty();
-      auto is_served = next && !next->serves.empty();
+      auto is_served = next && plan_->is_served(*next);
       if (is_unwanted && is_served)
         kept += (kept.empty() ? "" : ", ") + ks.name;
       if (is_unwanted && !is_served)
@@ -123,10 +137,56 @@ private:
         check_replication(*next,
                           is_listed ? listed->second : described_keyspace{});
     }
+    for (const auto& [name, x] : wanted_.keyspaces) {
+      const auto* old = before.find_keyspace(name);
+      auto next = plan_->keyspace(name);
+      if (next && (old == nullptr || old->removed)
+          && next->replication != added[name])
+        check_replication(*next, x);
+    }
     if (!kept.empty())
       print_warning(
         "apply",
         "these keyspaces are not pruned, because they serve a port: " + kept);
+  }
+
+  /// An omitted grant is revoked, so an operator may expect the same here.
+  void note_omitted_quotas(const std::string& name,
+                           const described_keyspace& listed) {
+    auto ks = plan_->keyspace(name);
+    for (const auto& option : core::keyspace_options())
+      if (ks && option.rules.is_quota && listed.options.count(option.key) == 0
+          && option.value_in(*ks) != option.initial)
+        warnings_.push_back("keyspace " + name + " keeps " + option.key + " = "
+                            + option.value_in(*ks)
+                            + ", which the description omits; 0 removes it");
+  }
+
+  void plan_settings() {
+    if (opts_.apply.prunes && !wanted_.settings.empty())
+      for (const auto& [name, value] : plan_->epoch().settings)
+        settings_[name].clear();
+    for (const auto& [name, x] : wanted_.settings)
+      settings_[name] = x.value;
+    note(0, plan_->set_settings(settings_));
+  }
+
+  void guard_data() {
+    if (opts_.apply.deletes_data || !errors_.empty())
+      return;
+    for (const auto& line : endangered_data(*plan_, opts_, kv_))
+      if (opts_.apply.is_dry_run)
+        warnings_.push_back(line + "; that needs --delete-data");
+      else
+        errors_.add(0, line + "; add --delete-data to allow that");
+  }
+
+  /// A node that is cut off may not know the cluster's newest state.
+  failure check_with_cluster() const {
+    failure error;
+    if (opts_.apply.checks || !opts_.apply.is_dry_run)
+      error = plan_->confirm_unchanged(opts_, kv_);
+    return error.code == errc::none ? plan_->try_out(opts_, kv_) : error;
   }
 
   /// Both cases follow from a wrong --join at the first start.
@@ -168,11 +228,15 @@ private:
       for (const auto& x : current.users)
         users[x.name] = x;
     for (const auto& [name, x] : wanted_.users)
-      users[name] = secrets_.complete(x, current.find(name));
+      users[name] = secrets_.complete(x, current);
     core::access_policy next{wanted_.is_enforced.value_or(current.enforced),
                              {}};
     for (auto& [name, x] : users)
       next.users.push_back(std::move(x));
+    next.retired = current.retired;
+    for (const auto& [name, x] : wanted_.users)
+      for (const auto& serial : x.revoked_certificates)
+        note(x.line, core::revoke_certificate(next, name, serial));
     if (!errors_.empty())
       return;
     note(wanted_.access_line, plan_->set_users(next));
@@ -204,12 +268,17 @@ private:
 
   int carry_out() {
     warn_of_single_copies();
-    for (const auto& line : secrets_.warnings())
-      print_warning("apply", line);
-    for (const auto& x : plan_->steps())
-      for (const auto& line : x.warnings)
+    if (!plan_->is_atomic() && plan_->steps().size() > 1)
+      warnings_.emplace_back(
+        "the node runs a release before 0.6.0, which makes "
+        "the changes one at a time");
+    for (const auto& lines :
+         {secrets_.warnings(), warnings_, plan_->warnings()})
+      for (const auto& line : lines)
         print_warning("apply", line);
-    auto show_step = [this](const cluster_plan::step& x) {
+    auto is_committed = false;
+    auto show_step = [&](const cluster_plan::step& x) {
+      is_committed = true;
       for (const auto& line : x.lines)
         show(line);
     };
@@ -223,21 +292,31 @@ private:
       print(json_text({{"applied", !is_dry && error.code == errc::none},
                        {"changes", changes_}})
             + '\n');
-    if (error.code != errc::none) {
-      std::fprintf(stderr,
-                   "covey: apply: %s: %s. The printed changes were made; run "
-                   "the command again for the rest.\n",
-                   to_string(error.code).c_str(),
-                   for_terminal(error.text).c_str());
-      return exit_code(error.code);
-    }
+    if (error.code != errc::none)
+      return report_failure(error, is_committed);
+    if (!is_dry && !settings_.empty())
+      warn_of_ignored_settings(settings_, opts_, kv_);
     if (!opts_.json)
       print(changes_.empty() ? "no changes\n"
             : is_dry         ? "dry run: nothing was changed\n"
             : plan_->epoch().changes.empty()
               ? "applied\n"
               : "applied; 'covey members' shows the progress of rebalancing\n");
-    return exits::done;
+    return opts_.apply.checks && !changes_.empty() ? exits::drift : exits::done;
+  }
+
+  int report_failure(const failure& error, bool is_committed) const {
+    const auto* effect
+      = !plan_->is_atomic()
+          ? "The printed changes were made; run the command again for the rest"
+        : is_committed ? "All changes were committed"
+        : error.code == errc::change_refused
+          ? "Nothing was changed"
+          : "Either all changes were made or none; run the command again";
+    std::fprintf(stderr, "covey: apply: %s: %s. %s.\n",
+                 to_string(error.code).c_str(),
+                 for_terminal(error.text).c_str(), effect);
+    return exit_code(error.code);
   }
 
   const options& opts_;
@@ -246,7 +325,9 @@ private:
   cluster_description wanted_;
   user_secrets secrets_;
   std::optional<cluster_plan> plan_;
+  core::cluster_settings settings_;
   std::vector<std::string> changes_;
+  std::vector<std::string> warnings_;
 };
 
 } // namespace
@@ -259,10 +340,14 @@ int run_describe(const options& opts, client& kv) {
   auto status = kv.describe(opts.request);
   failure error{static_cast<errc>(status.code()), status.text()};
   saved_description found;
+  auto unused = opts.shows_all || opts.json ? std::vector<std::string>{}
+                                            : take_unused_databases(status);
   if (error.code == errc::none)
     error = save_description(opts, kv, status, {}, found);
   if (error.code != errc::none)
     return report("describe", error);
+  if (!unused.empty())
+    found.text += "\n; " + unused_databases_line(unused);
   print(opts.json ? json_text({{"description", found.text}}) + '\n'
                   : found.text);
   return exits::done;

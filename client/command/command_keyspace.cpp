@@ -57,8 +57,9 @@ int run_keyspace(const options& opts, client& kv) {
   auto send = [&](const wire::KeyspaceRequest& x) {
     return kv.change_keyspace(x, opts.request);
   };
-  // A new keyspace gives up nothing.
-  auto r = opts.change.alter() && !opts.change.cancel()
+  // A new keyspace gives up nothing, unless it takes over a port.
+  auto r = (opts.change.alter() || !opts.change.serves().empty())
+               && !opts.change.cancel()
              ? send_after_warnings("keyspace", opts.change, send)
              : send(opts.change);
   if (auto code = static_cast<errc>(r.code()); code != errc::none)

@@ -11,6 +11,7 @@
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/client/common/unused_databases.hpp"
 #include "covey/core/cluster/gossip/member_condition.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
@@ -75,6 +76,8 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
                        + " is slow, so other replicas lead its partitions; "
                          "check that machine");
   for (auto& text : survey.damage_warnings())
+    result.push_back(std::move(text));
+  for (auto& text : survey.certificate_warnings())
     result.push_back(std::move(text));
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
@@ -164,10 +167,44 @@ std::string workers_text(const wire::StatusReply& s) {
          + "; storage shards: " + std::to_string(workers.shards) + '\n';
 }
 
+/// Keeps the tables that need attention or are busiest. Returns a line that
+/// counts the others, if there are any.
+std::string take_quiet_tables(wire::StatusReply& s) {
+  constexpr int shown_tables = 20;
+  auto& all = *s.mutable_tables();
+  auto omitted = all.size() - shown_tables;
+  if (omitted <= 0)
+    return {};
+  auto rank = [](const wire::TableStatus* table) {
+    const auto& x = table->usage();
+    return std::tuple{x.over_quota() || x.throttled(), x.requests_per_second(),
+                      x.bytes()};
+  };
+  std::stable_sort(all.pointer_begin(), all.pointer_end(),
+                   [&rank](const auto* x, const auto* y) {
+                     return rank(x) > rank(y);
+                   });
+  all.DeleteSubrange(shown_tables, omitted);
+  return '(' + std::to_string(omitted) + " more tables with --all)\n";
+}
+
+std::string data_text(wire::StatusReply s, const partition_survey& partitions,
+                      bool shows_all) {
+  if (shows_all)
+    return keyspaces_text(s) + partitions.text();
+  auto unused = take_unused_databases(s);
+  auto notes = take_quiet_tables(s);
+  if (!unused.empty())
+    notes += unused_databases_line(unused);
+  return keyspaces_text(s) + notes
+         + partitions.text({unused.begin(), unused.end()});
+}
+
 std::string status_text(const wire::StatusReply& s,
                         const partition_survey& partitions,
                         const std::optional<data_centre_lags>& lags,
-                        const std::vector<std::string>& obstacles) {
+                        const std::vector<std::string>& obstacles,
+                        bool shows_all) {
   auto result = "cluster " + s.cluster() + ", seen from " + s.node()
                 + " (covey " + s.version() + ", up "
                 + show_seconds(s.uptime_s()) + ", durability " + s.durability()
@@ -193,7 +230,7 @@ std::string status_text(const wire::StatusReply& s,
   for (const auto& line : warnings)
     result += "warning: " + line + '\n';
   return result + changes_text(s) + obstacles_text(obstacles) + '\n'
-         + keyspaces_text(s) + partitions.text() + statistics_text(s);
+         + data_text(s, partitions, shows_all) + statistics_text(s);
 }
 
 // Slots that `m` would own if weights could be met exactly: its share of all
@@ -291,10 +328,12 @@ int run_status(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("status", {code, s.text(), false, false});
   auto lags = ask_for_lags(opts, s);
-  auto partitions = survey_partitions(opts, s);
+  // With TLS, any member may have a warning about its certificate.
+  auto partitions = survey_partitions(opts, s, opts.tls.any());
   auto obstacles = change_obstacles(opts, s);
-  print(opts.json ? status_json(s, partitions, lags, obstacles)
-                  : status_text(s, partitions, lags, obstacles));
+  print(opts.json
+          ? status_json(s, partitions, lags, obstacles)
+          : status_text(s, partitions, lags, obstacles, opts.shows_all));
   return exits::done;
 }
 

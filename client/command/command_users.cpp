@@ -5,9 +5,13 @@
 #include "covey/client/common/password_input.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/client/description/member_tls.hpp"
+#include "covey/client/description/secret_files.hpp"
 #include "covey/client/error_text.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/epoch_frames.hpp"
+#include "covey/messages/network/certificate_facts.hpp"
 #include "covey/messages/network/password.hpp"
 
 #include <algorithm>
@@ -39,12 +43,16 @@ std::string users_json(const wire::UserReply& reply) {
       grants[grant.keyspace()] = right_of(grant);
     std::vector<std::string> key_ids{x.access_key_ids().begin(),
                                      x.access_key_ids().end()};
-    users.push_back({{"name", x.name()},
-                     {"certificate", x.certificate()},
-                     {"passwords", x.passwords()},
-                     {"role", role_of(x)},
-                     {"grants", grants},
-                     {"access_key_ids", key_ids}});
+    users.push_back(
+      {{"name", x.name()},
+       {"certificate", x.certificate()},
+       {"passwords", x.passwords()},
+       {"role", role_of(x)},
+       {"grants", grants},
+       {"access_key_ids", key_ids},
+       {"revoked_certificates",
+        std::vector<std::string>{x.revoked_certificates().begin(),
+                                 x.revoked_certificates().end()}}});
   }
   return json_text(object, 2) + '\n';
 }
@@ -77,7 +85,12 @@ std::string users_text(const wire::UserReply& reply) {
               std::to_string(x.passwords()), role_of(x),
               grants.empty() ? "-" : grants});
   }
-  return text + '\n' + rows.str() + access_keys_text(reply);
+  text += '\n' + rows.str() + access_keys_text(reply);
+  for (const auto& x : reply.users())
+    for (const auto& serial : x.revoked_certificates())
+      text
+        += "certificate " + serial + " of user " + x.name() + " is revoked\n";
+  return text;
 }
 
 bool add_password(wire::UserRequest& request) {
@@ -93,6 +106,56 @@ bool add_password(wire::UserRequest& request) {
   out.set_salt(hash.salt);
   out.set_key(hash.key);
   return true;
+}
+
+/// Adds a serial number, or those of all certificates in a file. Returns an
+/// error, or nothing.
+std::string add_revoked(const std::string& path, wire::UserRequest& out) {
+  auto add = [&out](const std::string& serial) {
+    auto& x = *out.add_revoked_certificates();
+    x.set_user(out.name());
+    x.set_serial(serial);
+  };
+  if (!file_exists(path)) {
+    add(path);
+    return core::canonical_serial(path)
+             ? ""
+             : path + " is neither a file nor a hexadecimal serial number";
+  }
+  auto error = "cannot read a certificate in PEM format from " + path;
+  auto pem = read_secret_file(path, error).value_or("");
+  auto known = out.revoked_certificates_size();
+  for (const auto& certificate : network::parse_certificates(pem)) {
+    auto x = network::facts_of(*certificate);
+    if (x.is_authority)
+      continue;
+    if (x.name != out.name())
+      return path + " is a certificate of " + x.name + ", not of " + out.name();
+    if (x.is_node)
+      return path + " is a node's certificate; to revoke it, replace the CA";
+    add(x.serial);
+  }
+  return out.revoked_certificates_size() > known ? "" : error;
+}
+
+/// Older nodes would ignore the fields for revoked certificates, but refuse
+/// APPLY.
+wire::UserRequest guarded_from_older_nodes(const wire::UserRequest& request) {
+  if (request.revoked_certificates().empty() && !request.ends_revocations())
+    return request;
+  wire::UserRequest result;
+  result.set_verb(wire::UserRequest::APPLY);
+  *result.mutable_users() = request;
+  return result;
+}
+
+void warn_unless_enforced(const options& opts, client& kv) {
+  wire::UserRequest request;
+  request.set_verb(wire::UserRequest::IDENTIFY);
+  if (auto reply = kv.manage_users(request, opts.request);
+      reply.code() == 0 && !reply.enforced())
+    print_warning("user", "revoked certificates work until access control is "
+                          "on; run 'covey user enable'");
 }
 
 /// Generates the access key, and keeps older nodes from ignoring it.
@@ -143,7 +206,15 @@ int run_user(const options& opts, client& kv) {
     if (auto problem = check_members_use_tls(opts, kv);
         problem.code != errc::none)
       return report("user", problem);
-  auto reply = kv.manage_users(request, opts.request);
+  request.clear_revoked_certificates();
+  for (const auto& x : opts.user_change.revoked_certificates())
+    if (auto error = add_revoked(x.serial(), request); !error.empty()) {
+      std::fprintf(stderr, "covey: user: %s.\n", for_terminal(error).c_str());
+      return exits::usage;
+    }
+  if (!request.revoked_certificates().empty())
+    warn_unless_enforced(opts, kv);
+  auto reply = kv.manage_users(guarded_from_older_nodes(request), opts.request);
   if (reply.code() != 0 && is_unknown_request(reply.text()))
     return report("user", {errc::change_refused,
                            "the node is too old to have users; upgrade it"});

@@ -34,6 +34,7 @@ int run_repair(const options& opts, client& kv);
 int run_compact(const options& opts, client& kv);
 int run_moves(const options& opts, client& kv);
 int run_clients(const options& opts, client& kv);
+int run_top(const options& opts, client& kv);
 int run_autoscale(const options& opts, client& kv);
 int run_balance(const options& opts, client& kv);
 int run_upgrade(const options& opts, client& kv);
@@ -41,6 +42,7 @@ int run_backup(const options& opts, client& kv);
 int run_restore(const options& opts, client& kv);
 int run_changes(const options& opts, client& kv);
 int run_describe(const options& opts, client& kv);
+int run_settings(const options& opts, client& kv);
 int run_apply(const options& opts, client& kv);
 /// These two need no node.
 int run_certs(const options& opts);

@@ -67,6 +67,11 @@ void add_user_command(CLI::App& app, options& out);
 /// certs, describe and apply.
 void add_description_commands(CLI::App& app, options& out);
 
+void add_settings_command(CLI::App& app, options& out);
+
+/// Makes the help list the commands by task. After all commands were added.
+void group_commands(CLI::App& app);
+
 void add_moves(CLI::App& app, options& out);
 
 /// backup, restore and verify.
@@ -75,6 +80,8 @@ void add_backups(CLI::App& app, options& out);
 void add_changes(CLI::App& app, options& out);
 
 void add_watch(CLI::App& app, options& out);
+
+void add_top(CLI::App& app, options& out);
 
 void add_autoscale(CLI::App& app, options& out);
 void add_balance(CLI::App& app, options& out);

@@ -29,30 +29,16 @@ Exit codes:
   3  unavailable, timed out, overloaded, or only partly completed
   4  the key has siblings
   5  rejected: too large, unknown keyspace, bad value, permission denied
+  6  apply --check found differences
 
 Examples:
+  covey --certs certs status
+  covey --certs certs apply cluster.conf
+  covey settings set log.level=debug
+  covey may-stop n2 --wait-s 300      # wait until n2 is safe to stop
+  covey backup /backups/covey         # incremental after the first run
   covey --node n1:7101,n2:7101 set greeting hello
   covey get greeting
-  covey put picture - < picture.png
-  covey get cart --json               # siblings: one line each, exit code 4
-  covey put cart merged --context TOKEN
-  covey --keyspace carts set-add cart:7 apples pears
-  covey --keyspace accounts transact transfer.json
-  covey import records.jsonl --ack-log acked.log
-  covey export > records.jsonl
-  covey backup /backups/covey         # incremental after the first run
-  covey restore /backups/covey
-  covey keys --prefix user: --limit 100
-  covey --keyspace accounts changes --follow
-  covey status
-  covey members
-  covey ring greeting
-  covey keyspace add photos --replication 3
-  covey user add shop --certificate --grant photos=write
-  covey decommission n4 --dry-run     # estimate the data to move
-  covey moves --rate 20               # rebalance at 20 MB/s
-  covey may-stop n2 --wait-s 300      # wait until n2 is safe to stop
-  covey watch                         # until interrupted
 Run 'covey help COMMAND' for the options of a command.)";
 
 // What CLI11 fills, before it is checked.
@@ -439,6 +425,11 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_keyspace_command(app, out);
   add_user_command(app, out);
   add_description_commands(app, out);
+  add_settings_command(app, out);
+  for (const auto* name : {"status", "describe"})
+    app.get_subcommand(name)->add_flag(
+      "--all", out.shows_all,
+      "Also list unused Redis databases, and all tables");
   auto& may_stop = add_command(
     app, "may-stop",
     "Check whether a node is safe to stop, for example to upgrade it",
@@ -475,6 +466,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     "  covey --node n2:7101 clients");
   add_changes(app, out);
   add_watch(app, out);
+  add_top(app, out);
   add_autoscale(app, out);
   add_balance(app, out);
 }
@@ -585,6 +577,7 @@ std::variant<options, int> parse_options(int argc, const char* const* argv) {
   app.get_formatter()->column_width(32);
   add_global_options(app, result, raw);
   add_commands(app, result, raw);
+  group_commands(app);
   read_decimals(app);
   try {
     auto words = as_options(argc, argv);

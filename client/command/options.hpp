@@ -9,6 +9,7 @@
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -37,12 +38,18 @@ struct certs_options {
   std::vector<std::string> nodes;
   std::vector<std::string> clients;
   std::vector<std::string> hosts;
+  std::vector<std::string> dropped_hosts;
+  bool renews = false;
+  /// Of --renew-ca: begin, switch, finish, or empty.
+  std::string authority_step;
 };
 
 struct apply_options {
   bool is_dry_run = false;
   bool prunes = false;
   bool deletes_data = false;
+  /// A dry run whose exit code says whether there are differences.
+  bool checks = false;
   uint32_t wait_s = 60;
 };
 
@@ -53,6 +60,16 @@ struct upgrade_options {
   /// Empty: the newest release that a member runs.
   std::string release;
   uint32_t wait_s = 0;
+};
+
+struct top_options {
+  bool is_once = false;
+  /// Of `core::top_group_names`. Empty: all.
+  std::vector<std::string> groups;
+  /// execution, waiting or requests.
+  std::string order = "execution";
+  /// Of the rows of each group. 0: not given.
+  uint32_t limit = 0;
 };
 
 /// The whole command line. Only client/command uses this type; the folders
@@ -99,6 +116,10 @@ struct options : common_arguments {
   // user only. With `value_from_stdin`, the password is still to be read.
   // A new access key is still empty.
   wire::UserRequest user_change;
+  /// settings only. An empty value removes the cluster's.
+  std::map<std::string, std::string> settings;
+  // settings, status and describe only.
+  bool shows_all = false;
   // repair only. Last slot included.
   uint16_t first_slot = 0;
   uint16_t last_slot = core::slot_count - 1;
@@ -117,6 +138,7 @@ struct options : common_arguments {
   certs_options certs;
   apply_options apply;
   upgrade_options upgrade;
+  top_options top;
   // `parse_options` copies the common arguments into each of these.
   backup_arguments backup;
   restore_arguments restore;

@@ -261,6 +261,10 @@ void add_keyspace_command(CLI::App& app, options& out) {
   add_keyspace_options(add, out.change);
   add_keyspace_flags(add, out.change, {"partitions"});
   add.callback([&out] {
+    auto implied = options_for_port(out.change);
+    for (const auto& option : core::keyspace_options())
+      if (auto x = implied.find(option.key); x != implied.end())
+        set_option(out.change, option, x->second);
     if ((out.change.ordered() || out.change.transactions() == 2)
         && out.change.policy().empty())
       throw CLI::RequiredError{"--policy linearizable"};

@@ -112,6 +112,23 @@ void add_user_removals(CLI::App& alter, user_request& wanted) {
       },
       "Stop accepting certificates for this user")
     ->excludes("--certificate");
+  alter
+    .add_option_function<std::vector<std::string>>(
+      "--revoke-certificate",
+      [&wanted](const std::vector<std::string>& texts) {
+        for (const auto& text : texts)
+          wanted.add_revoked_certificates()->set_serial(text);
+      },
+      "Stop accepting one certificate, given as a PEM file or by its "
+      "hexadecimal serial number; may be repeated")
+    ->allow_extra_args(false)
+    ->option_text("FILE|SERIAL");
+  alter.add_flag_callback(
+    "--clear-revoked-certificates",
+    [&wanted] {
+      wanted.set_ends_revocations(true);
+    },
+    "Forget which certificates of this user are revoked");
   auto keep = [&wanted](uint32_t passwords) {
     return [&wanted, passwords] {
       wanted.set_kept_passwords(passwords);

@@ -72,17 +72,22 @@ void partition_survey::add(const wire::StatusReply& reply) {
   totals.elections = statistic_named(reply, "raft.elections");
   totals.damaged_ranges = statistic_named(reply, "engine.damaged_ranges");
   totals.lost_ranges = statistic_named(reply, "engine.lost_ranges");
+  totals.has_certificate_mismatch
+    = statistic_named(reply, "security.certificate_mismatch") != 0;
   table_.add(reply);
   for (const auto& x : reply.partitions())
     if (x.has_copy())
       followed_[{x.keyspace(), x.partition(), reply.node()}] = x.leader();
 }
 
-std::string partition_survey::keyspace_table() const {
+std::string
+partition_survey::keyspace_table(const std::set<std::string>& unused) const {
   table result{{"LINEARIZABLE", "PARTITIONS", "HEALTHY", "RECONFIGURING",
                 "DEGRADED", "NO LEADER"},
                {1, 2, 3, 4, 5}};
   for (const auto& [name, partitions] : table_.keyspaces()) {
+    if (unused.count(name) != 0)
+      continue;
     std::map<std::string, size_t> counts;
     for (const auto& x : partitions)
       ++counts[partition_state(x)];
@@ -140,7 +145,8 @@ nlohmann::ordered_json partition_survey::leaders_json() const {
   return result;
 }
 
-std::string partition_survey::leader_table() const {
+std::string
+partition_survey::leader_table(const std::set<std::string>& unused) const {
   if (data_centres_.size() < 2)
     return {};
   std::vector<std::string> head{"LEADERS OF"};
@@ -151,6 +157,8 @@ std::string partition_survey::leader_table() const {
   table result{head, numbers};
   for (const auto& keyspace : leaders_json()) {
     std::vector row{keyspace["keyspace"].get<std::string>()};
+    if (unused.count(row.front()) != 0)
+      continue;
     for (const auto& count : keyspace["by_data_centre"])
       row.push_back(count.dump());
     row.push_back(keyspace["misplaced"].dump());
@@ -159,11 +167,12 @@ std::string partition_survey::leader_table() const {
   return '\n' + result.str();
 }
 
-std::string partition_survey::load_table() const {
+std::string
+partition_survey::load_table(const std::set<std::string>& unused) const {
   std::vector<const partition_status*> rows;
   for (const auto& [name, partitions] : table_.keyspaces())
     for (const auto& x : partitions)
-      if (!x.leader().empty())
+      if (!x.leader().empty() && unused.count(name) == 0)
         rows.push_back(&x);
   if (rows.empty())
     return {};
@@ -203,6 +212,17 @@ std::vector<std::string> partition_survey::damage_warnings() const {
       result.push_back(name
                        + " is repairing a damaged block; if this lasts, start, "
                          "replace or remove any member that is down");
+  return result;
+}
+
+std::vector<std::string> partition_survey::certificate_warnings() const {
+  std::vector<std::string> result;
+  for (const auto& [name, totals] : members_)
+    if (totals.has_certificate_mismatch)
+      result.push_back("the certificate of " + name
+                       + " is not valid for the address that it gives to "
+                         "clients; its log has the 'covey certs' command that "
+                         "adds the address");
   return result;
 }
 
@@ -255,11 +275,11 @@ std::string partition_survey::split_obstacle(const std::string& keyspace,
   return found != nullptr ? found->split_obstacle() : std::string{};
 }
 
-std::string partition_survey::text() const {
+std::string partition_survey::text(const std::set<std::string>& unused) const {
   if (empty())
     return {};
-  auto result = '\n' + keyspace_table() + '\n' + member_table() + leader_table()
-                + load_table() + problem_lines();
+  auto result = '\n' + keyspace_table(unused) + '\n' + member_table()
+                + leader_table(unused) + load_table(unused) + problem_lines();
   result += splits_.empty() ? "" : "\n";
   for (const auto& [name, split] : splits_)
     result += split_progress(name) + '\n';
@@ -379,9 +399,10 @@ std::vector<std::string> partition_survey::objections_to_stopping(
 }
 
 partition_survey survey_partitions(const options& opts,
-                                   const wire::StatusReply& first) {
+                                   const wire::StatusReply& first,
+                                   bool asks_always) {
   partition_survey result{first};
-  if (result.empty())
+  if (result.empty() && !asks_always)
     return result;
   std::vector<node_address> others;
   for (const auto& m : first.members())

@@ -29,8 +29,8 @@ public:
     return table_.keyspaces().empty();
   }
   /// A row per keyspace, a row per member, the busiest partitions, and the
-  /// first few problems.
-  std::string text() const;
+  /// first few problems. The `unused` keyspaces appear only among the problems.
+  std::string text(const std::set<std::string>& unused = {}) const;
   /// How far the keyspace's split or merge is; empty if it has none.
   std::string split_progress(const std::string& keyspace) const;
   /// Why the partition's split waits, or why its last split or merge was
@@ -49,6 +49,8 @@ public:
   std::vector<std::string> leaderless() const;
   /// The members with damaged ranges of which no replica has a good copy.
   std::vector<std::string> damage_warnings() const;
+  /// The members whose certificate is not valid for their address.
+  std::vector<std::string> certificate_warnings() const;
   /// Whether any follower lacks committed entries.
   bool has_lag() const;
   /// Why stopping `member` could interrupt a partition, one line per reason.
@@ -63,17 +65,18 @@ private:
     uint64_t elections = 0;
     uint64_t damaged_ranges = 0;
     uint64_t lost_ranges = 0;
+    bool has_certificate_mismatch = false;
   };
 
   /// Whether the voter `name` of a partition with a leader does its part, by
   /// its own report and by the leader's.
   bool is_serving(const wire::PartitionStatus& x, const std::string& name,
                   const partition_survey& earlier) const;
-  std::string keyspace_table() const;
+  std::string keyspace_table(const std::set<std::string>& unused) const;
   std::string member_table() const;
   /// Empty if the cluster has one data centre.
-  std::string leader_table() const;
-  std::string load_table() const;
+  std::string leader_table(const std::set<std::string>& unused) const;
+  std::string load_table(const std::set<std::string>& unused) const;
   std::string problem_lines() const;
 
   partition_table table_;
@@ -89,8 +92,9 @@ private:
 };
 
 /// Queries the members that `first` is connected to, unless the cluster has no
-/// linearizable keyspace.
+/// linearizable keyspace and `asks_always` is false.
 partition_survey survey_partitions(const options& opts,
-                                   const wire::StatusReply& first);
+                                   const wire::StatusReply& first,
+                                   bool asks_always = false);
 
 } // namespace covey::client

@@ -1,11 +1,15 @@
 #include "covey/client/common/cluster_options.hpp"
 
+#include "covey/client/common/folder_certificates.hpp"
 #include "covey/client/common/password_input.hpp"
+#include "covey/client/common/report.hpp"
 #include "covey/messages/network/node_list.hpp"
 
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 #include <map>
+#include <unistd.h>
+#include <utility>
 
 namespace covey::client {
 
@@ -27,13 +31,17 @@ std::vector<node_address> parse_nodes(const std::string& text) {
   return result;
 }
 
+bool has_password_variable() {
+  const auto* given = std::getenv("COVEY_PASSWORD");
+  return given != nullptr && *given != '\0';
+}
+
 std::string password_of(const raw_cluster_options& raw) {
   if (raw.password_file.empty()) {
-    const auto* given = std::getenv("COVEY_PASSWORD");
-    if (given == nullptr || *given == '\0')
+    if (!has_password_variable())
       throw CLI::ValidationError("--user",
                                  "needs --password-file or COVEY_PASSWORD");
-    return given;
+    return std::getenv("COVEY_PASSWORD");
   }
   std::string error;
   auto password = read_password_file(raw.password_file, error);
@@ -56,9 +64,35 @@ void check_tls(const network::tls_files& files, bool has_secret) {
     throw CLI::ValidationError("TLS", problem);
 }
 
+/// How to log in with a certificate of the directory other than that of `user`.
+std::string other_certificates_advice(const std::string& directory,
+                                      const std::string& user) {
+  std::string names;
+  for (const auto& name : users_with_keys(directory))
+    if (name != user)
+      names += (names.empty() ? "" : ", ") + for_terminal(name);
+  if (!names.empty())
+    return "add --user NAME to use the certificate of " + names;
+  return "for another user, run 'covey certs " + directory
+         + " --client NAME' and add --user NAME; a node's name works too, and "
+           "has all rights";
+}
+
+/// The user admin, or else the only user of the directory.
+std::string default_certificate(const std::string& directory) {
+  if (::access((directory + "/admin.crt").c_str(), F_OK) == 0)
+    return "admin";
+  auto users = users_with_keys(directory);
+  if (users.size() != 1)
+    throw CLI::ValidationError("--certs",
+                               "cannot find " + directory + "/admin.crt; "
+                                 + other_certificates_advice(directory, {}));
+  return users.front();
+}
+
 /// Fills in what the other options have left open.
-void use_certificate_directory(const raw_cluster_options& raw, bool has_secret,
-                               cluster_options& out) {
+void use_certificate_directory(const raw_cluster_options& raw,
+                               bool has_access_key, cluster_options& out) {
   std::string error;
   auto nodes = network::read_node_list(raw.certs, error);
   if (!error.empty())
@@ -70,10 +104,26 @@ void use_certificate_directory(const raw_cluster_options& raw, bool has_secret,
   }
   if (out.tls.ca_file.empty())
     out.tls.ca_file = raw.certs + "/ca.crt";
-  if (out.tls.certificate.empty() && out.tls.key.empty() && !has_secret) {
-    out.tls.certificate = raw.certs + "/admin.crt";
-    out.tls.key = raw.certs + "/admin.key";
+  auto has_password
+    = !out.login.user.empty()
+      && (!raw.password_file.empty() || has_password_variable());
+  if (!out.tls.certificate.empty() || !out.tls.key.empty() || has_access_key
+      || has_password)
+    return;
+  auto user = std::exchange(out.login.user, {});
+  if (user.empty()) {
+    user = default_certificate(raw.certs);
+    extend_login_advice([directory = raw.certs, user] {
+      return ". --certs has logged in as " + for_terminal(user) + "; "
+             + other_certificates_advice(directory, user);
+    });
   }
+  out.tls.certificate = raw.certs + '/' + user + ".crt";
+  out.tls.key = raw.certs + '/' + user + ".key";
+  if (::access(out.tls.certificate.c_str(), F_OK) != 0)
+    throw CLI::ValidationError(
+      "--user", "needs --password-file or COVEY_PASSWORD, or the certificate "
+                  + out.tls.certificate);
 }
 
 } // namespace
@@ -89,9 +139,9 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
       raw.has_nodes = true;
     });
   app
-    .add_option(
-      "--certs", raw.certs,
-      "Directory of 'covey certs': connect to its nodes as the user admin")
+    .add_option("--certs", raw.certs,
+                "Directory of 'covey certs': connect to its nodes with the\n"
+                "certificate of --user, of admin, or of its only user")
     ->envname("COVEY_TLS_DIR")
     ->option_text("DIR (or COVEY_TLS_DIR)");
   app
@@ -110,9 +160,10 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
     ->envname("COVEY_TLS_CA")
     ->option_text("FILE (or COVEY_TLS_CA)");
   app
-    .add_option("--user", out.login.user,
-                "Log in as this user, with the password in --password-file or\n"
-                "COVEY_PASSWORD, instead of as the user of the certificate")
+    .add_option(
+      "--user", out.login.user,
+      "Log in as this user, with the password in --password-file or\n"
+      "COVEY_PASSWORD, or else with the user's certificate in --certs")
     ->envname("COVEY_USER")
     ->option_text("NAME (or COVEY_USER)");
   app
@@ -156,8 +207,7 @@ void check_cluster_options(cluster_options& out, const raw_cluster_options& raw,
                            bool has_access_key) {
   out.nodes = parse_nodes(raw.nodes);
   if (!raw.certs.empty())
-    use_certificate_directory(raw, has_access_key || !out.login.user.empty(),
-                              out);
+    use_certificate_directory(raw, has_access_key, out);
   if (!out.login.user.empty() && !out.tls.any())
     throw CLI::ValidationError(
       "--user", "needs --tls-ca, so that the password is not sent in clear");

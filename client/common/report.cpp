@@ -14,6 +14,8 @@ namespace {
 /// too.
 int first_error = 0;
 
+std::function<std::string()> more_login_advice;
+
 bool note(bool written) {
   if (!written && first_error == 0)
     first_error = errno;
@@ -48,6 +50,10 @@ int exit_code(errc code) {
     default:
       return exits::unavailable;
   }
+}
+
+void extend_login_advice(std::function<std::string()> more) {
+  more_login_advice = std::move(more);
 }
 
 std::string advice(errc code) {
@@ -89,7 +95,8 @@ std::string advice(errc code) {
     case errc::throttled:
       return "'covey keyspace list' shows the usage and the quota";
     case errc::permission_denied:
-      return "Check your credentials and rights with 'covey user whoami'";
+      return "Check your credentials and rights with 'covey user whoami'"
+             + (more_login_advice ? more_login_advice() : "");
     case errc::outdated:
     case errc::changed:
     case errc::leased:
@@ -133,9 +140,10 @@ std::string error_line(const std::string& command, const failure& f) {
     line += f.maybe_written
               ? "; the write may have been applied: read the key to check"
               : "; nothing was written";
-  line += lacks_majority(f.code, f.text) || has_own_advice(f.code, f.text)
-            ? "."
-            : ". " + advice(f.code) + '.';
+  if (line.back() != '?')
+    line += '.';
+  if (!lacks_majority(f.code, f.text) && !has_own_advice(f.code, f.text))
+    line += ' ' + advice(f.code) + '.';
   for (auto& c : line)
     if (c == '\n' || c == '\r')
       c = ' ';

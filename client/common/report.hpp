@@ -4,6 +4,7 @@
 
 #include "covey/messages/error_code.hpp"
 
+#include <functional>
 #include <string>
 
 namespace covey::client {
@@ -16,6 +17,8 @@ inline constexpr int usage = 2;
 inline constexpr int unavailable = 3;
 inline constexpr int siblings = 4;
 inline constexpr int rejected = 5;
+/// Of `apply --check`: the cluster differs from the description.
+inline constexpr int drift = 6;
 } // namespace exits
 
 int exit_code(errc code);
@@ -34,6 +37,9 @@ int end_output(const std::string& command, int code);
 
 /// What to do about it: an imperative sentence without a full stop.
 std::string advice(errc code);
+
+/// From now on, `advice` for a denied request ends with what `more` returns.
+void extend_login_advice(std::function<std::string()> more);
 
 struct failure {
   errc code = errc::none;

@@ -1,12 +1,15 @@
 #include "covey/client/description/cluster_plan.hpp"
 
 #include "covey/core/base/parsing.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
+#include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::client {
 
@@ -28,11 +31,22 @@ std::string reported_value(const core::keyspace_option& option,
            : value;
 }
 
-bool shortens_feed(const core::feed_settings& from,
-                   const core::feed_settings& to) {
-  return from.is_on()
-         && (!to.is_on() || to.retention_s < from.retention_s
-             || to.max_mb < from.max_mb);
+template <class Reply>
+failure outcome_of(const Reply& reply) {
+  return {static_cast<errc>(reply.code()), reply.text()};
+}
+
+/// Of a new keyspace.
+std::map<std::string, described_option>
+with_implied_options(const described_keyspace& x) {
+  wire::KeyspaceRequest request;
+  for (const auto& option : core::keyspace_options())
+    if (auto given = x.options.find(option.key); given != x.options.end())
+      set_option(request, option, given->second.value);
+  auto result = x.options;
+  for (const auto& [key, value] : options_for_port(request))
+    result.emplace(key, described_option{value, x.line});
+  return result;
 }
 
 /// One line for each user that differs.
@@ -42,6 +56,15 @@ std::vector<std::string> user_differences(const core::access_policy& from,
   auto text = core::difference(from, to);
   for (std::string_view rest = text; !rest.empty();)
     result.push_back(ini::trimmed(core::take_until(rest, ';')));
+  auto retiring = to;
+  retiring.retired.clear();
+  core::retire_secrets(from, retiring, false);
+  for (const auto& x : retiring.retired)
+    if (to.find(x.user) != nullptr)
+      result.push_back((x.what == core::retired_secret::kind::password
+                          ? "a password"
+                          : "an access key")
+                       + (" of user " + x.user + " is revoked"));
   return result;
 }
 
@@ -50,6 +73,8 @@ std::vector<std::string> user_warnings(const core::epoch& from,
   std::vector<std::string> result;
   if (from.access.enforced && !to.enforced)
     result.emplace_back("without access control, every client has all rights");
+  if (!to.enforced && to.retired.size() > from.access.retired.size())
+    result.emplace_back("revoked certificates work until access control is on");
   for (const auto& x : to.users)
     for (const auto& grant : x.grants)
       if (auto name = grant.first.substr(0, grant.first.find('/'));
@@ -81,6 +106,11 @@ cluster_plan::cluster_plan(core::epoch current,
   : epoch_(std::move(current)), node_(std::move(node)) {
   if (core::needs_cluster_version(core::feature{node_.common_format()}))
     epoch_.version = std::min(node_.common_format(), core::newest_epoch_format);
+  core::byte_reader retired{node_.retired_secrets()};
+  if (!core::read_retired(retired, epoch_.access.retired))
+    epoch_.access.retired.clear();
+  epoch_.settings = {node_.settings().begin(), node_.settings().end()};
+  first_ = epoch_;
 }
 
 std::optional<core::keyspace>
@@ -109,6 +139,32 @@ std::string cluster_plan::shared_keyspace() const {
     core::served_keyspaces(epoch_, configured_ports()));
 }
 
+bool cluster_plan::is_served(const core::keyspace& ks) const {
+  auto ports = core::served_keyspaces(epoch_, configured_ports());
+  const auto& all = ports.databases;
+  return !ks.serves.empty() || ports.memcached == ks.name
+         || ports.dynamodb == ks.name
+         || std::find(all.begin(), all.end(), ks.name) != all.end();
+}
+
+std::vector<core::data_risk> cluster_plan::data_risks() const {
+  return core::data_risks(first_, epoch_, configured_ports());
+}
+
+std::vector<std::string> cluster_plan::warnings() const {
+  auto result = core::judge_ports(first_, epoch_, configured_ports()).warnings;
+  for (const auto& x : steps_)
+    result.insert(result.end(), x.warnings.begin(), x.warnings.end());
+  auto access = epoch_.access;
+  core::retire_secrets(first_.access, access, false);
+  if (!core::has_feature(node_.common_format(), core::feature::retired_secrets)
+      && access.retired.size() > epoch_.access.retired.size())
+    result.emplace_back(
+      "the dropped secrets are not remembered before 'covey "
+      "upgrade finish', so destroy all copies of their files");
+  return result;
+}
+
 std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
   auto made = core::make_next(epoch_, effect);
   if (!made.next)
@@ -119,13 +175,8 @@ std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
   auto ports = core::judge_ports(epoch_, *made.next, configured_ports());
   if (!ports.refusal.empty())
     return ports.refusal;
-  for (const auto& more :
-       {core::warnings_of(epoch_, *made.next), ports.warnings})
-    x.warnings.insert(x.warnings.end(), more.begin(), more.end());
-  for (const auto& old : epoch_.keyspaces) {
-    const auto& next = *made.next->find_keyspace(old.name);
-    x.deletes_data = x.deletes_data || shortens_feed(old.feed, next.feed);
-  }
+  for (auto& line : core::warnings_of(epoch_, *made.next))
+    x.warnings.push_back(std::move(line));
   epoch_ = std::move(*made.next);
   steps_.push_back(std::move(x));
   return {};
@@ -138,9 +189,10 @@ std::string cluster_plan::set_keyspace(const std::string& name,
   request.set_name(name);
   request.set_alter(current.has_value());
   std::string details;
+  auto options = current ? wanted.options : with_implied_options(wanted);
   for (const auto& option : core::keyspace_options()) {
-    auto given = wanted.options.find(option.key);
-    if (given == wanted.options.end())
+    auto given = options.find(option.key);
+    if (given == options.end())
       continue;
     const auto& value = given->second.value;
     auto old = current ? reported_value(option, *current) : option.initial;
@@ -181,7 +233,7 @@ std::string cluster_plan::remove_keyspace(const std::string& name) {
   request.set_alter(true);
   request.set_empty(true);
   request.set_remove(true);
-  return add_step({request, {"keyspace " + name + " is removed"}, {}, true},
+  return add_step({request, {"keyspace " + name + " is removed"}},
                   core::empty_keyspace{name, 1, true, false});
 }
 
@@ -190,15 +242,75 @@ std::string cluster_plan::set_users(const core::access_policy& wanted) {
   effect.what = core::access_change::verb::replace;
   effect.replacement = wanted;
   effect.replaced_hash = core::policy_hash(epoch_.access);
-  if (core::encode_policy(wanted) == core::encode_policy(epoch_.access))
-    return {};
   wire::UserRequest request;
+  auto next = wanted;
+  next.retired = epoch_.access.retired;
+  for (const auto& x : wanted.retired) {
+    if (x.what != core::retired_secret::kind::certificate
+        || is_revoked(next, x.user, x.fingerprint))
+      continue;
+    next.retired.push_back(x);
+    effect.revoked_certificates.emplace_back(x.user, x.fingerprint);
+    auto& revoked = *request.add_revoked_certificates();
+    revoked.set_user(x.user);
+    revoked.set_serial(x.fingerprint);
+  }
+  if (effect.revoked_certificates.empty()
+      && core::encode_policy(wanted) == core::encode_policy(epoch_.access))
+    return {};
   request.set_verb(wire::UserRequest::REPLACE);
   request.set_policy(core::encode_policy(wanted));
   request.set_replaced_hash(effect.replaced_hash);
-  return add_step({request, user_differences(epoch_.access, wanted),
-                   user_warnings(epoch_, wanted)},
+  return add_step({request, user_differences(epoch_.access, next),
+                   user_warnings(epoch_, next)},
                   effect);
+}
+
+std::string cluster_plan::set_settings(const core::cluster_settings& wanted) {
+  auto next = epoch_.settings;
+  core::cluster_settings changed;
+  for (const auto& [name, value] : wanted) {
+    if (std::exchange(next[name], value) != value)
+      changed[name] = value;
+    if (value.empty())
+      next.erase(name);
+  }
+  if (changed.empty())
+    return {};
+  return add_step({changed, core::setting_changes(epoch_.settings, next)},
+                  core::change_settings{changed});
+}
+
+wire::UserRequest
+cluster_plan::request_for(const std::vector<step>& steps) const {
+  wire::UserRequest result;
+  result.set_verb(wire::UserRequest::APPLY);
+  result.set_description_hash(node_.description_hash());
+  for (const auto& x : steps)
+    if (const auto* ks = std::get_if<wire::KeyspaceRequest>(&x.request))
+      *result.add_keyspaces() = *ks;
+    else if (const auto* users = std::get_if<wire::UserRequest>(&x.request))
+      *result.mutable_users() = *users;
+    else
+      for (const auto& [name, value] :
+           std::get<core::cluster_settings>(x.request))
+        (*result.mutable_settings())[name] = value;
+  return result;
+}
+
+failure cluster_plan::try_out(const common_arguments& opts, client& kv) const {
+  auto request = request_for(steps_);
+  request.set_dry_run(true);
+  return is_atomic() && !steps_.empty()
+           ? outcome_of(kv.manage_users(request, opts.request))
+           : failure{};
+}
+
+failure cluster_plan::confirm_unchanged(const common_arguments& opts,
+                                        client& kv) const {
+  return is_atomic()
+           ? outcome_of(kv.manage_users(request_for({}), opts.request))
+           : failure{};
 }
 
 failure
@@ -206,9 +318,14 @@ cluster_plan::send(const common_arguments& opts, client& kv,
                    const std::function<void(const step&)>& on_done) const {
   auto how = opts.request;
   how.timeout = std::max(how.timeout, min_change_timeout);
-  auto outcome_of = [](const auto& reply) {
-    return failure{static_cast<errc>(reply.code()), reply.text()};
-  };
+  if (is_atomic() && !steps_.empty()) {
+    auto reply = kv.manage_users(request_for(steps_), how);
+    // The partitions may fail to confirm a committed change in time.
+    if (reply.epoch_number() != 0)
+      std::for_each(steps_.begin(), steps_.end(), on_done);
+    return outcome_of(reply);
+  }
+  // Such a node has no settings, so the plan has no step for them.
   for (const auto& x : steps_) {
     const auto* users = std::get_if<wire::UserRequest>(&x.request);
     auto outcome = users != nullptr

@@ -5,6 +5,7 @@
 #include "covey/client/common/common_arguments.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/description/description.hpp"
+#include "covey/core/cluster/changes/data_risks.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/ring/port_keyspaces.hpp"
 
@@ -17,11 +18,12 @@ namespace covey::client {
 class cluster_plan {
 public:
   struct step {
-    std::variant<wire::KeyspaceRequest, wire::UserRequest> request;
+    std::variant<wire::KeyspaceRequest, wire::UserRequest,
+                 core::cluster_settings>
+      request;
     /// The difference, for people.
     std::vector<std::string> lines;
     std::vector<std::string> warnings{};
-    bool deletes_data = false;
   };
 
   /// Needs the role admin.
@@ -43,22 +45,41 @@ public:
   bool keeps_own_access() const;
   /// As `core::shared_keyspace_warning`.
   std::string shared_keyspace() const;
+  /// Whether a port uses the keyspace, also if only the node's settings say so.
+  bool is_served(const core::keyspace& ks) const;
+  /// Of all steps together.
+  std::vector<core::data_risk> data_risks() const;
+  std::vector<std::string> warnings() const;
+  /// False if the node is of a release that takes one step at a time.
+  bool is_atomic() const {
+    return node_.has_description_hash();
+  }
 
   /// Adds or alters the keyspace. A new replication also applies to the
   /// keyspaces that are stored with it.
   std::string set_keyspace(const std::string& name,
                            const described_keyspace& wanted);
   std::string remove_keyspace(const std::string& name);
+  /// Call it once. The certificates in `wanted.retired` are revoked too.
   std::string set_users(const core::access_policy& wanted);
+  /// Call it once. An empty value removes a setting.
+  std::string set_settings(const core::cluster_settings& wanted);
 
-  /// Sends the steps in order until one fails. Calls `on_done` after each.
+  /// Has the node check the steps, which is the only check of settings.
+  failure try_out(const common_arguments& opts, client& kv) const;
+  /// Fails unless a majority confirms that the cluster is as the plan found it.
+  failure confirm_unchanged(const common_arguments& opts, client& kv) const;
+  /// Commits all steps at once if `is_atomic`, and otherwise in order until one
+  /// fails. Calls `on_done` for each committed step, also before a failure.
   failure send(const common_arguments& opts, client& kv,
                const std::function<void(const step&)>& on_done) const;
 
 private:
   core::port_keyspaces configured_ports() const;
   std::string add_step(step x, const core::epoch_change& effect);
+  wire::UserRequest request_for(const std::vector<step>& steps) const;
 
+  core::epoch first_;
   core::epoch epoch_;
   wire::UserReply::Configuration node_;
   std::vector<step> steps_;

@@ -34,11 +34,18 @@ struct described_user {
   std::optional<std::vector<std::string>> access_key_ids;
   described_option password_file;
   described_option access_key_file;
+  /// The previous secrets, which stay valid while these files exist.
+  described_option old_password_file;
+  described_option old_access_key_file;
+  /// Serial numbers. A description only adds to the cluster's list.
+  std::vector<std::string> revoked_certificates;
 };
 
 struct cluster_description {
   std::map<std::string, described_keyspace> keyspaces;
   std::map<std::string, described_user> users;
+  /// By full name. An empty value removes the setting from the cluster.
+  std::map<std::string, described_option> settings;
   /// Of access control. If it is not set, the state stays.
   std::optional<bool> is_enforced;
   int access_line = 0;

@@ -3,6 +3,7 @@
 #include "covey/client/description/description.hpp"
 #include "covey/core/base/name.hpp"
 #include "covey/core/base/parsing.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
 namespace covey::client {
@@ -35,10 +36,12 @@ public:
         read_keyspace(name_of(rest, section, result_.keyspaces), section);
       else if (group == "users" && !rest.empty())
         read_user(name_of(rest, section, result_.users), section);
+      else if (group == "settings" && !rest.empty())
+        read_settings(std::string{rest}, section);
       else
         errors_.add(section.line,
                     "a description has only the sections [access], "
-                    "[keyspaces.NAME] and [users.NAME]");
+                    "[keyspaces.NAME], [users.NAME] and [settings.SECTION]");
     }
     return std::move(result_);
   }
@@ -98,6 +101,27 @@ private:
       else
         errors_.add(x.line, unknown_entry(key, {"enabled"}));
     }
+  }
+
+  /// The nodes check the names and values.
+  void read_settings(const std::string& name, const written_section& section) {
+    for (const auto& [key, x] : section.entries) {
+      auto text = std::holds_alternative<int64_t>(x.value)
+                    ? ini::to_string(x.value)
+                    : value_of<std::string>(x);
+      result_.settings[(name + '.').append(key)]
+        = {text == "default" ? "" : text, x.line};
+    }
+  }
+
+  void read_serial_numbers(const ini::file_entry& x, described_user& out) {
+    for (const auto& text : value_of<ini::text_list>(x))
+      if (auto serial = core::canonical_serial(text))
+        out.revoked_certificates.push_back(*serial);
+      else
+        errors_.add(x.line, ini::to_string(text)
+                              + " is no serial number; 'openssl x509 -noout "
+                                "-serial -in FILE' prints it after the =");
   }
 
   std::string option_value(const core::keyspace_option& option,
@@ -182,11 +206,19 @@ private:
       out.password_file = {value_of<std::string>(x), x.line};
     } else if (x.key == "access-key-file") {
       out.access_key_file = {value_of<std::string>(x), x.line};
+    } else if (x.key == "old-password-file") {
+      out.old_password_file = {value_of<std::string>(x), x.line};
+    } else if (x.key == "old-access-key-file") {
+      out.old_access_key_file = {value_of<std::string>(x), x.line};
+    } else if (x.key == "revoked-certificates") {
+      read_serial_numbers(x, out);
     } else {
-      errors_.add(x.line,
-                  unknown_entry(x.key, {"role", "grants", "certificate",
-                                        "password", "access-keys",
-                                        "password-file", "access-key-file"}));
+      errors_.add(
+        x.line,
+        unknown_entry(x.key, {"role", "grants", "certificate", "password",
+                              "access-keys", "password-file", "access-key-file",
+                              "old-password-file", "old-access-key-file",
+                              "revoked-certificates"}));
     }
   }
 
@@ -196,6 +228,10 @@ private:
     out.rights.name = name;
     for (const auto& [key, x] : section.entries)
       read_user_entry(x, out);
+    if (out.old_password_file.line != 0 && out.password_file.line == 0)
+      errors_.add(out.old_password_file.line, "add password-file too");
+    if (out.old_access_key_file.line != 0 && out.access_key_file.line == 0)
+      errors_.add(out.old_access_key_file.line, "add access-key-file too");
   }
 
   description_errors& errors_;

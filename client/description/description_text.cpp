@@ -2,6 +2,7 @@
 
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/description/description.hpp"
+#include "covey/core/base/text.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 namespace covey::client {
@@ -66,12 +67,35 @@ std::string user_section(const wire::UserReply::User& x) {
       grant.keyspace() + '='
       + to_string(static_cast<core::keyspace_right>(grant.right())));
   const auto& keys = x.access_key_ids();
+  const auto& revoked = x.revoked_certificates();
   return entry_text("role", std::string{to_string(
                               static_cast<core::cluster_role>(x.role()))})
          + entry_text("grants", grants)
          + entry_text("certificate", x.certificate())
          + entry_text("password", x.passwords() != 0)
-         + entry_text("access-keys", ini::text_list{keys.begin(), keys.end()});
+         + entry_text("access-keys", ini::text_list{keys.begin(), keys.end()})
+         + (revoked.empty()
+              ? ""
+              : entry_text("revoked-certificates",
+                           ini::text_list{revoked.begin(), revoked.end()}));
+}
+
+std::string settings_sections(const wire::StatusReply& status) {
+  const std::map<std::string, std::string> sorted{
+    status.cluster_settings().begin(), status.cluster_settings().end()};
+  std::string result;
+  std::string section;
+  for (const auto& [name, value] : sorted) {
+    auto dot = name.find('.');
+    if (name.substr(0, dot) != section) {
+      section = name.substr(0, dot);
+      result += "\n[settings." + section + "]\n";
+    }
+    auto number = core::to_integer(value);
+    result += entry_text(name.substr(dot + 1), number ? ini::knob_value{*number}
+                                                      : ini::knob_value{value});
+  }
+  return result;
 }
 
 } // namespace
@@ -89,7 +113,7 @@ std::string description_text(const wire::StatusReply& status,
   for (const auto& ks : status.keyspaces())
     result
       += header_text("keyspaces", ks.name(), ++index) + keyspace_section(ks);
-  return result;
+  return result + settings_sections(status);
 }
 
 } // namespace covey::client

@@ -4,6 +4,7 @@
 #include "covey/client/description/member_tls.hpp"
 #include "covey/client/description/user_secrets.hpp"
 #include "covey/core/base/base64.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/network/password.hpp"
 
@@ -223,6 +224,8 @@ void description_restore::plan_users(cluster_plan& plan) const {
   std::string skipped;
   std::string locked;
   for (const auto& [name, x] : wanted_.users) {
+    for (const auto& serial : x.revoked_certificates)
+      core::revoke_certificate(next, name, serial);
     if (current.find(name) != nullptr)
       continue;
     // An administrator may have removed the user since the backup.
@@ -272,6 +275,24 @@ void description_restore::plan_users(cluster_plan& plan) const {
       "on, use a restored administrator or a node's certificate");
 }
 
+void description_restore::plan_settings(cluster_plan& plan) const {
+  core::cluster_settings missing;
+  for (const auto& [name, x] : wanted_.settings)
+    if (plan.epoch().settings.count(name) == 0)
+      missing[name] = x.value;
+  if (missing.empty())
+    return;
+  // These nodes may have other limits, which must not cost the other changes.
+  auto trial = plan;
+  auto error = trial.set_settings(missing);
+  if (error.empty())
+    error = trial.try_out(opts_, kv_).text;
+  if (error.empty())
+    plan = std::move(trial);
+  else
+    print_warning("restore", "the node settings are not restored: " + error);
+}
+
 int description_restore::finish(bool with_keyspaces, bool with_users) {
   failure error;
   auto plan = cluster_plan::begin(opts_, kv_, error);
@@ -279,14 +300,16 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
     for (const auto& name : keyspaces_in_order(wanted_, plan->epoch()))
       if (with_keyspaces)
         plan_keyspace(name, *plan);
-    if (with_users)
+    if (with_users) {
       plan_users(*plan);
+      plan_settings(*plan);
+    }
     error = plan->send(opts_, kv_, [](const cluster_plan::step& x) {
       for (const auto& line : x.lines)
         std::fprintf(stderr, "covey: restore: %s\n", line.c_str());
-      for (const auto& line : x.warnings)
-        print_warning("restore", line);
     });
+    for (const auto& line : plan->warnings())
+      print_warning("restore", line);
   }
   if (error.code == errc::none)
     return exits::done;

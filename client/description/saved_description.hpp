@@ -44,6 +44,7 @@ public:
 private:
   void plan_keyspace(const std::string& name, cluster_plan& plan) const;
   void plan_users(cluster_plan& plan) const;
+  void plan_settings(cluster_plan& plan) const;
 
   const common_arguments& opts_;
   client& kv_;

@@ -4,6 +4,7 @@
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/network/password.hpp"
 
 #include <algorithm>
@@ -32,6 +33,11 @@ core::access_key parse_access_key(std::string_view text) {
   return result;
 }
 
+bool has_key(const core::user& x, const core::access_key& key) {
+  const auto* known = x.find_key(key.id);
+  return known != nullptr && known->secret == key.secret;
+}
+
 } // namespace
 
 core::password_hash unusable_password() {
@@ -56,55 +62,148 @@ void user_secrets::generate(const described_option& file,
                 "another secret has the same file; give each its own");
 }
 
-void user_secrets::take_password(const described_option& file,
-                                 core::user& out) {
-  std::string path = folder_ / file.value;
-  std::string error;
-  std::optional<std::string> password;
-  if (file_exists(path))
-    password = read_password_file(path, error);
-  else if (!has_usable_password(out))
-    generate(file, password.emplace(network::generate_password()) + '\n');
-  else
-    warnings_.push_back(path + " does not exist, so user " + out.name
-                        + " keeps its password");
-  if (!error.empty())
-    errors_.add(file.line, path + ": " + error);
-  if (password
-      && std::none_of(out.passwords.begin(), out.passwords.end(),
-                      [&](const auto& hash) {
-                        return network::is_password(hash, *password);
-                      }))
-    out.passwords = {network::hash_password(*password)};
+bool user_secrets::exists(const described_option& file) const {
+  return !file.value.empty() && file_exists(folder_ / file.value);
 }
 
-void user_secrets::take_access_key(const described_option& file,
-                                   core::user& out) {
+void user_secrets::refuse_retired(const described_option& file,
+                                  const std::string& secret,
+                                  const std::string& user) {
+  errors_.add(file.line, (folder_ / file.value).string() + " has " + secret
+                           + " that was taken from user " + user
+                           + "; put the present one or a new one into the "
+                             "file, or delete the file");
+}
+
+std::optional<core::password_hash>
+user_secrets::read_hash(const described_option& file, const core::user& owner,
+                        const core::access_policy& policy) {
   std::string path = folder_ / file.value;
-  if (!file_exists(path) && !out.access_keys.empty()) {
-    warnings_.push_back(path + " does not exist, so user " + out.name
-                        + " keeps its access keys");
-  } else if (!file_exists(path)) {
-    const auto& key
-      = out.access_keys.emplace_back(network::generate_access_key());
-    generate(file, "AWS_ACCESS_KEY_ID=" + key.id
-                     + "\nAWS_SECRET_ACCESS_KEY=" + key.secret + '\n');
-  } else {
-    auto error = path
-                 + " must have one AWS_ACCESS_KEY_ID of 20 characters, and one "
-                   "AWS_SECRET_ACCESS_KEY of 40";
-    auto key = parse_access_key(read_secret_file(path, error).value_or(""));
-    if (key.id.size() != core::access_key::id_bytes
-        || key.secret.size() != core::access_key::secret_bytes)
-      errors_.add(file.line, error);
-    else if (const auto* known = out.find_key(key.id);
-             known == nullptr || known->secret != key.secret)
-      out.access_keys = {key};
+  std::string error;
+  auto password = read_password_file(path, error);
+  if (!password) {
+    errors_.add(file.line, path + ": " + error);
+    return std::nullopt;
   }
+  for (const auto& hash : owner.passwords)
+    if (network::is_password(hash, *password))
+      return hash;
+  for (const auto& old : retired_passwords_for(policy, owner.name))
+    if (network::is_password(old.hash, *password)) {
+      refuse_retired(file, "a password", old.user);
+      return std::nullopt;
+    }
+  return network::hash_password(*password);
+}
+
+std::optional<core::access_key>
+user_secrets::read_key(const described_option& file, const core::user& owner,
+                       const core::access_policy& policy) {
+  std::string path = folder_ / file.value;
+  auto error = path
+               + " must have one AWS_ACCESS_KEY_ID of 20 characters, and one "
+                 "AWS_SECRET_ACCESS_KEY of 40";
+  auto key = parse_access_key(read_secret_file(path, error).value_or(""));
+  if (key.id.size() != core::access_key::id_bytes
+      || key.secret.size() != core::access_key::secret_bytes) {
+    errors_.add(file.line, error);
+    return std::nullopt;
+  }
+  if (has_key(owner, key) || !is_retired(policy, key))
+    return key;
+  refuse_retired(file, "an access key", owner.name);
+  return std::nullopt;
+}
+
+void user_secrets::take_passwords(const described_user& x,
+                                  const core::access_policy& policy,
+                                  core::user& out) {
+  const auto& file = x.password_file;
+  // Moving the file to the name of the old one asks for a new password.
+  std::string ignored;
+  auto moved
+    = exists(file) || !exists(x.old_password_file)
+        ? std::nullopt
+        : read_password_file(folder_ / x.old_password_file.value, ignored);
+  auto is_rotating = moved && !out.passwords.empty()
+                     && network::is_password(out.passwords.front(), *moved);
+  if (!exists(file) && has_usable_password(out) && !is_rotating)
+    return warnings_.push_back(
+      (folder_ / file.value).string() + " does not exist, so user " + out.name
+      + " keeps its password; to replace it, put a new one into that file");
+  std::optional<core::password_hash> hash;
+  if (exists(file)) {
+    hash = read_hash(file, out, policy);
+  } else {
+    auto password = network::generate_password();
+    generate(file, password + '\n');
+    hash = network::hash_password(password);
+  }
+  if (!hash)
+    return;
+  auto is_known = out.has_password(hash->salt);
+  // Both files may have the same new password.
+  if (!is_known)
+    out.passwords.insert(out.passwords.begin(), *hash);
+  std::vector wanted{*hash};
+  if (exists(x.old_password_file))
+    if (auto old = read_hash(x.old_password_file, out, policy);
+        old && old->salt != hash->salt)
+      wanted.push_back(*old);
+  // 'covey user alter' may have begun a rotation, which the file must not undo.
+  auto lacks_newest = wanted.front().salt != out.passwords.front().salt
+                      && wanted.back().salt != out.passwords.front().salt;
+  if (!is_known || !(lacks_newest || x.old_password_file.value.empty()))
+    out.passwords = wanted;
+  else if (out.passwords.size() > 1)
+    warnings_.push_back("user " + out.name
+                        + " keeps a password that the description lacks; to "
+                          "end a rotation, put the new password into "
+                        + file.value + " and run 'covey user alter " + out.name
+                        + " --drop-old-password'");
+}
+
+void user_secrets::take_access_keys(const described_user& x,
+                                    const core::access_policy& policy,
+                                    core::user& out) {
+  const auto& file = x.access_key_file;
+  auto old = exists(x.old_access_key_file)
+               ? read_key(x.old_access_key_file, out, policy)
+               : std::nullopt;
+  // Moving the file to the name of the old one asks for a new key.
+  auto is_rotating
+    = old && has_key(out, *old) && old->id == out.access_keys.back().id;
+  if (!exists(file) && !out.access_keys.empty() && !is_rotating)
+    return warnings_.push_back((folder_ / file.value).string()
+                               + " does not exist, so user " + out.name
+                               + " keeps its access keys");
+  auto key = exists(file) ? read_key(file, out, policy)
+                          : network::generate_access_key();
+  if (!key)
+    return;
+  if (!exists(file))
+    generate(file, "AWS_ACCESS_KEY_ID=" + key->id
+                     + "\nAWS_SECRET_ACCESS_KEY=" + key->secret + '\n');
+  std::vector wanted{*key};
+  if (old && old->id != key->id)
+    wanted.insert(wanted.begin(), *old);
+  // 'covey user alter' may have begun a rotation, which the file must not undo.
+  auto is_known = has_key(out, *key);
+  auto lacks_newest = is_known && wanted.front().id != out.access_keys.back().id
+                      && wanted.back().id != out.access_keys.back().id;
+  if (!is_known || !(lacks_newest || x.old_access_key_file.value.empty()))
+    out.access_keys = wanted;
+  else if (out.access_keys.size() > 1)
+    warnings_.push_back("user " + out.name
+                        + " keeps an access key that the description lacks; to "
+                          "end a rotation, put the new key into "
+                        + file.value + " and run 'covey user alter " + out.name
+                        + " --drop-access-key ID'");
 }
 
 core::user user_secrets::complete(const described_user& x,
-                                  const core::user* current) {
+                                  const core::access_policy& policy) {
+  const auto* current = policy.find(x.rights.name);
   auto result = x.rights;
   auto& keys = result.access_keys;
   if (current != nullptr) {
@@ -112,8 +211,18 @@ core::user user_secrets::complete(const described_user& x,
     keys = current->access_keys;
   }
   auto known_errors = errors_.lines.size();
+  if (result.by_certificate
+      && !retired_of(policy, result.name,
+                     core::retired_secret::kind::certificate_login)
+            .empty())
+    errors_.add(x.line,
+                "a command has ended the logins of user " + result.name
+                  + " by certificate; remove them from the description too, or "
+                    "allow them again with 'covey user "
+                  + (current != nullptr ? "alter " : "add ") + result.name
+                  + " --certificate'");
   if (!x.password_file.value.empty())
-    take_password(x.password_file, result);
+    take_passwords(x, policy, result);
   else if (!x.has_password.value_or(has_usable_password(result)
                                     || x.access_key_file.value.empty()))
     result.passwords.clear();
@@ -122,7 +231,7 @@ core::user user_secrets::complete(const described_user& x,
                 "user " + result.name
                   + " has no password in this cluster; add password-file");
   if (!x.access_key_file.value.empty()) {
-    take_access_key(x.access_key_file, result);
+    take_access_keys(x, policy, result);
   } else if (const auto& ids = x.access_key_ids) {
     keys.erase(
       std::remove_if(keys.begin(), keys.end(),

@@ -163,6 +163,39 @@ spec:
         for: 1m
         labels:
           severity: page
+      - alert: CoveyDataDamaged
+        annotations:
+          action: Requests for those keys may fail. Start or replace any member that is
+            down. Otherwise read the node's log, which names the keys, and restore the
+            keyspace from a backup.
+          runbook: docs/how-to/recover.md#repair-a-damaged-block
+          summary: '{{ $labels.instance }} cannot repair a damaged block'
+        expr: covey_engine_damaged_ranges > 0
+        for: 2m
+        labels:
+          severity: page
+      - alert: CoveyScrubOverdue
+        annotations:
+          action: 'Look for read errors in the node''s log. If there are none, the disk
+            is too slow for the data: raise storage.scrub-interval-s, or add nodes.'
+          runbook: docs/how-to/recover.md#repair-a-damaged-block
+          summary: '{{ $labels.instance }} has not checked all its data for two intervals'
+        expr: covey_engine_scrub_age_seconds > 2 * (covey_engine_scrub_interval_seconds
+          > 0)
+        for: 1h
+        labels:
+          severity: ticket
+      - alert: CoveyErasureOverdue
+        annotations:
+          action: Run 'covey compact NAME', which erases the data or says what prevents
+            that.
+          runbook: docs/how-to/erase.md
+          summary: '{{ $labels.instance }} has kept deleted data for longer than storage.erase-interval-s'
+        expr: covey_engine_erasure_age_seconds > (covey_engine_erase_interval_seconds
+          > 0)
+        for: 1h
+        labels:
+          severity: ticket
       - alert: CoveyCompactionLags
         annotations:
           action: Look for 'compaction' in the node's log. If it reports an error, free
@@ -300,6 +333,28 @@ spec:
         expr: (covey_security_certificate_expiry_timestamp_seconds > 0) - time() < 14
           * 86400
         for: 15m
+        labels:
+          severity: ticket
+      - alert: CoveyCertificateMismatch
+        annotations:
+          action: Clients that verify host names cannot connect. Run the 'covey certs'
+            command from the node's log, and copy the new certificate and key to the node.
+          runbook: docs/how-to/security.md#names-in-certificates
+          summary: '{{ $labels.instance }}: the TLS certificate is not valid for the address
+            that clients are given'
+        expr: covey_security_certificate_mismatch > 0
+        for: 5m
+        labels:
+          severity: ticket
+      - alert: CoveyLogDropsLines
+        annotations:
+          action: Check the disk of the log files, or the collector that reads stdout
+            and stderr. The node keeps serving, and reports the number of missing lines
+            in the log once that accepts lines again.
+          runbook: docs/how-to/run.md#read-and-rotate-the-log
+          summary: '{{ $labels.instance }} has dropped lines of its log or audit log'
+        expr: increase(covey_log_dropped_lines_total[15m]) > 0 or increase(covey_log_dropped_audit_lines_total[15m])
+          > 0
         labels:
           severity: ticket
       - alert: CoveyLoginsFail

@@ -299,6 +299,28 @@ groups:
             expired certificate, the node can neither make new connections nor restart.
           runbook: docs/how-to/security.md#rotate-certificates
 
+      - alert: CoveyCertificateMismatch
+        expr: covey_security_certificate_mismatch > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the TLS certificate is not valid for the address that clients are given"
+          action: >-
+            Clients that verify host names cannot connect. Run the 'covey certs' command from the node's log, and copy
+            the new certificate and key to the node.
+          runbook: docs/how-to/security.md#names-in-certificates
+
+      - alert: CoveyLogDropsLines
+        expr: >-
+          increase(covey_log_dropped_lines_total[15m]) > 0 or increase(covey_log_dropped_audit_lines_total[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines of its log or audit log"
+          action: >-
+            Check the disk of the log files, or the collector that reads stdout and stderr. The node keeps serving, and
+            reports the number of missing lines in the log once that accepts lines again.
+          runbook: docs/how-to/run.md#read-and-rotate-the-log
+
       - alert: CoveyLoginsFail
         expr: rate(covey_access_failed_logins_total[5m]) * 60 > 10
         for: 10m

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/utf8.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace covey::core {
@@ -32,6 +33,27 @@ std::string printable_text(std::string_view bytes, size_t max_bytes) {
       break;
     result += shown;
     bytes.remove_prefix(is_valid ? character.size() : 1);
+  }
+  return result;
+}
+
+std::string escaped_text(std::string_view bytes) {
+  // The length of the printable character that the bytes begin with, or 0.
+  auto printable_length = [&bytes]() -> size_t {
+    for (size_t n = 1; n <= std::min<size_t>(bytes.size(), 4); ++n)
+      if (printable_text(bytes.substr(0, n), n) == bytes.substr(0, n))
+        return n;
+    return 0;
+  };
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string result;
+  while (!bytes.empty()) {
+    auto length = printable_length();
+    size_t byte = static_cast<unsigned char>(bytes.front());
+    if (length == 0)
+      result += {'\\', 'x', digits[byte >> 4], digits[byte & 0xf]};
+    result += bytes.substr(0, length);
+    bytes.remove_prefix(std::max<size_t>(length, 1));
   }
   return result;
 }

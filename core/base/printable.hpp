@@ -13,4 +13,7 @@ namespace covey::core {
 /// the writing direction.
 std::string printable_text(std::string_view bytes, size_t max_bytes);
 
+/// Valid UTF-8 with `\xNN` for each byte that `printable_text` would replace.
+std::string escaped_text(std::string_view bytes);
+
 } // namespace covey::core

@@ -48,6 +48,10 @@ public:
     window_ = now_us;
     answers_ = done_ = waited_us_ = given_us_ = 0;
   }
+  void set_most(uint32_t most) {
+    if (most != most_)
+      most_ = limit_ = most;
+  }
   uint32_t limit() const {
     return limit_;
   }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 
 #include <cstdint>
@@ -29,7 +30,7 @@ public:
     return per_user + (per_user + 7) / 8;
   }
 
-  explicit user_accounts(uint64_t connections_per_user)
+  explicit user_accounts(const live_value<uint64_t>& connections_per_user)
     : connections_per_user_(connections_per_user) {}
 
   /// Nothing if the user has reached its limit of connections.
@@ -41,7 +42,7 @@ private:
     answer_budget memory{UINT64_MAX};
   };
 
-  uint64_t connections_per_user_;
+  live_value<uint64_t> connections_per_user_;
   std::map<std::string, std::weak_ptr<account>> accounts_;
 };
 

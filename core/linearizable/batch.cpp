@@ -16,6 +16,8 @@ constexpr unsigned batch_flag_bulk = 8;
 constexpr unsigned batch_flag_witness = 16;
 /// Also added to the outcome of a response.
 constexpr unsigned batch_flag_relay = 32;
+/// Also added to the outcome of a response that ends with execution times.
+constexpr unsigned batch_flag_times = 64;
 /// Added to the number of workers in a header that ends with a majority age.
 constexpr uint64_t header_flag_age = 128;
 static_assert(max_partition_hosts < header_flag_age);
@@ -70,7 +72,8 @@ void write_batch(byte_writer& out, const batch& x) {
     (x.writes ? batch_flag_writes : 0) | (has_slots ? batch_flag_slots : 0)
     | (x.may_be_stale ? batch_flag_stale : 0)
     | (x.is_bulk ? batch_flag_bulk : 0) | (has_witness ? batch_flag_witness : 0)
-    | (x.relay ? batch_flag_relay : 0)));
+    | (x.relay ? batch_flag_relay : 0)
+    | (x.wants_times ? batch_flag_times : 0)));
   write_relay(out, x.relay);
   if (has_witness) {
     out.u64(x.witness.voter);
@@ -94,6 +97,7 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   x.writes = (flags & batch_flag_writes) != 0;
   x.may_be_stale = !x.writes && (flags & batch_flag_stale) != 0;
   x.is_bulk = (flags & batch_flag_bulk) != 0;
+  x.wants_times = (flags & batch_flag_times) != 0;
   x.relay = read_relay(in, flags);
   if ((flags & batch_flag_witness) != 0)
     x.witness = {in.u64(), in.varint()};
@@ -112,26 +116,50 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   }
 }
 
+void write_times(byte_writer& out, const execution_times& x) {
+  out.u32(x.usual_ns);
+  out.varint(x.long_calls.size());
+  for (const auto& call : x.long_calls)
+    for (auto number : {call.item, call.call, call.us})
+      out.varint(number);
+}
+
+void read_times(byte_reader& in, execution_times& x) {
+  x.usual_ns = in.u32();
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto& call = x.long_calls.emplace_back();
+    for (auto* number : {&call.item, &call.call, &call.us})
+      *number = static_cast<uint32_t>(in.varint());
+  }
+}
+
 void write_response(byte_writer& out, const batch_response& x) {
   write_address(out, x);
+  auto has_times = x.times.usual_ns != 0;
   out.u8(static_cast<uint8_t>(static_cast<unsigned>(x.what)
-                              | (x.relay ? batch_flag_relay : 0)));
+                              | (x.relay ? batch_flag_relay : 0)
+                              | (has_times ? batch_flag_times : 0)));
   write_relay(out, x.relay);
   out.varint(x.term);
   out.varint(x.leader ? *x.leader + 1U : 0);
   out.bytes(x.results.view());
+  if (has_times)
+    write_times(out, x.times);
 }
 
 void read_response(byte_reader& in, const shared_bytes& buffer,
                    batch_response& x) {
   read_address(in, x);
   unsigned outcome = in.u8();
-  x.what = static_cast<batch_response::kind>(outcome & ~batch_flag_relay);
+  x.what = static_cast<batch_response::kind>(
+    outcome & ~(batch_flag_relay | batch_flag_times));
   x.relay = read_relay(in, outcome);
   x.term = in.varint();
   if (auto leader = in.varint(); leader != 0 && leader <= max_members)
     x.leader = static_cast<member_index>(leader - 1);
   x.results = buffer.slice(in.bytes());
+  if ((outcome & batch_flag_times) != 0)
+    read_times(in, x.times);
 }
 
 std::optional<frame_header> read_frame_header(byte_reader& in) {

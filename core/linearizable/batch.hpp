@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/execution_times.hpp"
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/linearizable/host_share.hpp"
@@ -78,6 +79,9 @@ struct batch {
   /// Of this copy of a batch of strong reads. Needs `feature::read_witnesses`.
   raft::witness witness{};
   std::optional<relay_path> relay{};
+  /// The sender can read `batch_response::times`. Releases 0.4 and 0.5 ignore
+  /// this flag, and release 0.3 must not get it.
+  bool wants_times = false;
 };
 
 struct batch_response {
@@ -103,6 +107,8 @@ struct batch_response {
   /// Encoded `operation_result`s.
   shared_bytes results;
   std::optional<relay_path> relay{};
+  /// Only if the batch has asked for them.
+  execution_times times{};
 };
 
 /// DO NOT CHANGE: these are the `results` of a `leader_report` that is a

@@ -27,6 +27,19 @@ bool needs_caller(const routed_request& x) {
   return has_mode(x.item.operation.view(), command_mode::blocking);
 }
 
+execution_times times_of_item(const execution_times& of_batch, size_t item) {
+  execution_times result;
+  result.usual_ns
+    = of_batch.usual_ns != 0 ? of_batch.usual_ns : execution_times::unknown;
+  const auto& all = of_batch.long_calls;
+  auto i = std::partition_point(all.begin(), all.end(), [item](const auto& x) {
+    return x.item < item;
+  });
+  for (; i != all.end() && i->item == item; ++i)
+    result.long_calls.push_back(*i);
+  return result;
+}
+
 } // namespace
 
 std::deque<routed_request>&
@@ -148,7 +161,8 @@ void batch_router::requeue(route& r, lane& l, size_t first) {
   l = {};
 }
 
-void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
+void batch_router::finish(route& r, lane& l, const batch_response& response) {
+  const auto& results = response.results;
   byte_reader in{results.view()};
   size_t count = 0;
   for (; count < l.requests.size() && in.ok() && in.remaining() > 0; ++count) {
@@ -163,8 +177,9 @@ void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
     else if (result.status == operation_status::deferred && !needs_caller(x))
       r.queue_for(x).push_back(std::move(x));
     else
-      add_to_batch(completions_, {x.ticket, routed_completion::kind::done,
-                                  false, std::move(result)});
+      add_to_batch(completions_,
+                   {x.ticket, routed_completion::kind::done, false,
+                    std::move(result), times_of_item(response.times, count)});
   }
   if (l.has_missed_unlock)
     unpark(r);
@@ -200,7 +215,7 @@ void batch_router::on_response(member_index from, const batch_response& x,
     return;
   auto& l = r.lanes[x.lane];
   if (x.what == kind::executed)
-    finish(r, l, x.results);
+    finish(r, l, x);
   else if (l.replica)
     abandon_replica(r, l, now_ms);
   else if (x.what == kind::refused && --l.open_copies == 0)

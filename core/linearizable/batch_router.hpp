@@ -44,6 +44,7 @@ struct routed_completion {
   /// Unless done: the operation takes effect once or not at all.
   bool maybe_written = false;
   shared_result result{};
+  execution_times times{};
 };
 
 struct router_options {
@@ -174,7 +175,7 @@ private:
 
   void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
   void probe(const partition_id& partition);
-  void finish(route& r, lane& l, const shared_bytes& results);
+  void finish(route& r, lane& l, const batch_response& response);
   void unpark(route& r);
   static void requeue(route& r, lane& l, size_t first);
   /// Queues the stale reads of the lane for the leader.

@@ -137,6 +137,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   std::string results;
   kept_results_.clear();
   for (const auto& item : x.items) {
+    runner_.timer.begin_item();
     auto is_last = !run_item(x, item, context, results)
                    || &item == &x.items.back()
                    || results.size() >= options_.batch_bytes || is_entry_full();

@@ -34,6 +34,10 @@ public:
   /// are empty if the context's meter has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
+  /// Of the last `run`. A batch whose results were remembered took no time.
+  execution_times take_times() {
+    return runner_.timer.take();
+  }
   bool has_chores(uint64_t date_ms, bool may_expire,
                   const feed_settings& feed = {},
                   const split_settings& split = {},

@@ -100,6 +100,13 @@ bool has_empty_command(const command_list& x) {
 
 } // namespace
 
+void operation_runner::read_clock() {
+  auto now_us = options_.now_us();
+  timer.add(now_us - std::exchange(clock_us_, now_us),
+            untimed_units_ - earlier_units_ >= max_untimed_units());
+  untimed_units_ = 0;
+}
+
 void operation_runner::limit_result(database& db, size_t bytes) const {
   const auto& limits = db.context().limits;
   // A script that moves the backlog of a queue may also return it.
@@ -237,6 +244,7 @@ void operation_runner::run_pipeline(execution_context& context,
     auto& has_left_range = rows_.notes().has_left_range;
     has_left_range = false;
     pipeline_.copy_command(count, line_);
+    timer.begin_call(count);
     run_into(
       out, context,
       [&](database& db) {
@@ -352,6 +360,7 @@ operation_runner::run_part(operation& x, execution_context& context,
 
 operation_result operation_runner::run_commands(command_list& x,
                                                 execution_context& context) {
+  timer.begin_call(0);
   operation_events events;
   auto keyspace_ttl_ms = context.default_ttl_ms;
   if (x.default_ttl_ms != 0)
@@ -374,6 +383,7 @@ bool operation_runner::run_encoded(std::string_view bytes,
                                    operation_result& out) {
   untimed_units_ += bytes.size() / operation_bytes_per_unit;
   if (!is_command_list(bytes)) {
+    timer.begin_call(0);
     auto x = decode_operation(bytes);
     if (x)
       out = run_operation(std::move(*x), context);

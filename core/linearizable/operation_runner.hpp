@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/linearizable/call_timer.hpp"
 #include "covey/core/linearizable/leader_rows.hpp"
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/raft/group_state.hpp"
@@ -47,16 +48,16 @@ public:
 
   void begin_batch(uint64_t now_us) {
     clock_us_ = now_us;
-    untimed_units_ = 0;
+    untimed_units_ = earlier_units_ = 0;
     batch_end_us_ = now_us + options_.batch_us;
+    timer.begin_batch();
   }
   /// Called between operations. Unless `is_exact`, it returns an earlier
   /// reading of the clock while little work has been done since.
   uint64_t recent_us(bool is_exact) {
-    if (is_exact || ++untimed_units_ > max_untimed_units()) {
-      clock_us_ = options_.now_us();
-      untimed_units_ = 0;
-    }
+    if (is_exact || ++untimed_units_ > max_untimed_units())
+      read_clock();
+    earlier_units_ = untimed_units_;
     return clock_us_;
   }
   /// Whether a batch with this many bytes of results must end.
@@ -73,7 +74,11 @@ public:
   operation_result run_part(operation& x, execution_context& context,
                             const std::function<void(database&)>& on_success);
 
+  /// Its owner begins each item, and takes the times after an exact reading.
+  call_timer timer;
+
 private:
+  void read_clock();
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
@@ -112,6 +117,8 @@ private:
   /// The last reading of the clock, and the `work_meter` units since then.
   uint64_t clock_us_ = 0;
   size_t untimed_units_ = 0;
+  /// Those of them that preceded the last call.
+  size_t earlier_units_ = 0;
   /// Small operations reuse this memory.
   command_list commands_;
   pipeline_view pipeline_;

@@ -113,6 +113,7 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   for (const auto& item : x.items) {
     if (!results.empty() && runner.must_stop(results.size()))
       break;
+    runner.timer.begin_item();
     auto has_run = is_usable && (range.admits(item, context) || ignores_range)
                    && runner.run_encoded(
                      expand_sources(x.items, item, expanded), context, result);
@@ -131,7 +132,8 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
       break;
   }
   rows.notes().protocol.swap(protocol_);
-  load_.note_item(options_.now_us() - now_us);
+  load_.note_item(runner.recent_us(true) - now_us);
+  times_ = runner.timer.take();
   return results;
 }
 

@@ -74,6 +74,10 @@ public:
   /// context's meter has postponed the first item.
   std::string run(row_reader& stored, const batch& x, execution_context context,
                   read_horizon horizon);
+  /// Of the last `run`.
+  execution_times take_times() {
+    return std::move(times_);
+  }
   const load_sampler& load() const {
     return load_;
   }
@@ -85,6 +89,7 @@ private:
 
   const executor_options& options_;
   load_sampler load_;
+  execution_times times_;
   /// The replica's `leader_notes::protocol`.
   std::any protocol_;
   /// The rows of the intents that existed as of `intents_ms_`.

@@ -20,6 +20,23 @@ namespace {
 
 constexpr size_t max_file_size = 1048576;
 
+/// CAF's parser is recursive. A keyspace's name can have 63 dots.
+constexpr int max_depth = 80;
+/// Every entry has a copy of its section's name.
+constexpr size_t max_section_name = 256;
+
+/// Thrown by the consumers, which have no other way to stop the parser.
+struct limit_exceeded {
+  const char* problem;
+};
+
+int one_deeper(int depth) {
+  if (depth >= max_depth)
+    throw limit_exceeded{"brackets, braces or dots are nested too deeply; "
+                         "write sections as [a.b] and lists as [\"text\"]"};
+  return depth + 1;
+}
+
 using parse_state = caf::string_parser_state;
 
 knob_value convert(int64_t x) {
@@ -53,13 +70,14 @@ knob_value convert(const caf::uri&) {
 /// Takes maps apart that stand where no section can.
 struct map_consumer {
   knob_value* target;
+  int depth;
 
   map_consumer begin_map() {
-    return {nullptr};
+    return {nullptr, one_deeper(depth)};
   }
 
   map_consumer begin_list() {
-    return {nullptr};
+    return begin_map();
   }
 
   void end_map() {
@@ -84,18 +102,19 @@ struct map_consumer {
 /// Collects a list of texts; anything else in it makes all of it foreign.
 class list_consumer {
 public:
-  explicit list_consumer(knob_value* target) : target_(target) {
+  list_consumer(knob_value* target, int depth)
+    : target_(target), depth_(depth) {
     // nop
   }
 
   list_consumer begin_list() {
     foreign_ = true;
-    return list_consumer{nullptr};
+    return {nullptr, one_deeper(depth_)};
   }
 
   map_consumer begin_map() {
     foreign_ = true;
-    return {nullptr};
+    return {nullptr, one_deeper(depth_)};
   }
 
   void end_list() {
@@ -117,6 +136,7 @@ public:
 
 private:
   knob_value* target_;
+  int depth_;
   bool foreign_ = false;
   text_list texts_;
 };
@@ -126,11 +146,11 @@ struct value_consumer {
   knob_value result = foreign_value{"not a value"};
 
   list_consumer begin_list() {
-    return list_consumer{&result};
+    return {&result, 1};
   }
 
   map_consumer begin_map() {
-    return {&result};
+    return {&result, 1};
   }
 
   template <class T>
@@ -165,8 +185,9 @@ private:
 /// list is still being read live in `out`, hence the indirection by index.
 class section_consumer {
 public:
-  section_consumer(file_content& out, line_counter& lines, std::string name)
-    : out_(out), lines_(lines), name_(std::move(name)) {
+  section_consumer(file_content& out, line_counter& lines, std::string name,
+                   int depth)
+    : out_(out), lines_(lines), name_(std::move(name)), depth_(depth) {
     // nop
   }
 
@@ -179,15 +200,17 @@ public:
     // The grammar calls what stands before any section "global".
     auto top = name_.empty() && key_ == "global";
     auto name = top ? "" : name_.empty() ? key_ : name_ + "." + key_;
+    if (name.size() > max_section_name)
+      throw limit_exceeded{"the name of the section is too long; shorten it"};
     if (!top)
       out_.sections.push_back({name, line_});
-    return {out_, lines_, std::move(name)};
+    return {out_, lines_, std::move(name), one_deeper(depth_)};
   }
 
   list_consumer begin_list() {
     // A list holds no keys, so that nothing moves this entry meanwhile.
     out_.entries.push_back({name_, key_, text_list{}, line_});
-    return list_consumer{&out_.entries.back().value};
+    return {&out_.entries.back().value, one_deeper(depth_)};
   }
 
   void end_map() {
@@ -203,6 +226,7 @@ private:
   file_content& out_;
   line_counter& lines_;
   std::string name_;
+  int depth_;
   std::string key_;
   int line_ = 0;
 };
@@ -375,7 +399,12 @@ file_content parse_config_text(std::string_view as_saved) {
   }
   parse_state ps{text.data(), text.data() + text.size()};
   line_counter lines{ps, text};
-  caf::detail::parser::read_ini(ps, section_consumer{result, lines, ""});
+  try {
+    caf::detail::parser::read_ini(ps, section_consumer{result, lines, "", 0});
+  } catch (const limit_exceeded& x) {
+    result.error = "line " + std::to_string(lines.line()) + ": " + x.problem;
+    return result;
+  }
   if (ps.code != caf::pec::success)
     result.error = explain(ps, text);
   return result;
@@ -412,7 +441,11 @@ knob_value parse_config_value(std::string_view as_given) {
     text.replace(0, zeros, text.front() == '-' ? "-" : "");
   parse_state ps{text.data(), text.data() + text.size()};
   value_consumer consumer;
-  caf::detail::parser::read_ini_value(ps, consumer);
+  try {
+    caf::detail::parser::read_ini_value(ps, consumer);
+  } catch (const limit_exceeded&) {
+    return foreign_value{"nested too deeply"};
+  }
   if (ps.code != caf::pec::success)
     return foreign_value{"not a value"};
   return std::move(consumer.result);

@@ -1,8 +1,10 @@
 #include "covey/messages/network/issuing.hpp"
 
-#include "covey/messages/network/openssl_ptr.hpp"
+#include "covey/messages/network/certificate_facts.hpp"
 
+#include <algorithm>
 #include <arpa/inet.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
@@ -39,6 +41,12 @@ std::string text_of_bio(const bio_ptr& x) {
   std::string result(BIO_ctrl_pending(x.get()), '\0');
   BIO_read(x.get(), result.data(), static_cast<int>(result.size()));
   return result;
+}
+
+key_ptr parse_private_key(const std::string& pem) {
+  bio_ptr text{BIO_new_mem_buf(pem.c_str(), -1)};
+  return key_ptr{
+    PEM_read_bio_PrivateKey(text.get(), nullptr, nullptr, nullptr)};
 }
 
 /// Without an issuer, the certificate signs itself.
@@ -83,24 +91,47 @@ std::optional<pem_pair> sign_certificate(const certificate_plan& plan,
 
 } // namespace
 
-std::optional<pem_pair> create_authority() {
+std::optional<pem_pair> create_authority(const std::string& name) {
   return sign_certificate(
-    {"covey private CA",
+    {name,
      3650,
      {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
       {NID_key_usage, "critical,keyCertSign,cRLSign"}}},
     nullptr, nullptr);
 }
 
+std::string certificate_of_key(const pem_pair& pair) {
+  auto key = parse_private_key(pair.key);
+  bio_ptr text{BIO_new(BIO_s_mem())};
+  for (const auto& x : parse_certificates(pair.certificate))
+    if (key && X509_check_private_key(x.get(), key.get()) == 1) {
+      PEM_write_bio_X509(text.get(), x.get());
+      break;
+    }
+  ERR_clear_error();
+  return text_of_bio(text);
+}
+
+bool is_signed_by(const std::string& certificate,
+                  const std::string& authorities) {
+  auto own = parse_certificates(certificate);
+  auto issuers = parse_certificates(authorities);
+  auto has_signed = [&own](const x509_ptr& x) {
+    return X509_verify(own.front().get(), X509_get0_pubkey(x.get())) == 1;
+  };
+  auto result
+    = !own.empty() && std::any_of(issuers.begin(), issuers.end(), has_signed);
+  ERR_clear_error();
+  return result;
+}
+
 std::optional<pem_pair>
 issue_certificate(const pem_pair& authority, const std::string& name,
                   const std::vector<std::string>& hosts) {
   bio_ptr certificate_text{BIO_new_mem_buf(authority.certificate.c_str(), -1)};
-  bio_ptr key_text{BIO_new_mem_buf(authority.key.c_str(), -1)};
   x509_ptr issuer{
     PEM_read_bio_X509(certificate_text.get(), nullptr, nullptr, nullptr)};
-  key_ptr key{
-    PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr)};
+  auto key = parse_private_key(authority.key);
   if (!issuer || !key || X509_check_private_key(issuer.get(), key.get()) != 1)
     return std::nullopt;
   certificate_plan plan{

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <fstream>
 #include <iomanip>
+#include <limits>
 
 namespace covey::network {
 
@@ -37,13 +38,29 @@ std::optional<listed_node> parse_listed_node(std::string_view text) {
   return is_valid ? std::optional{result} : std::nullopt;
 }
 
+std::vector<std::string> read_list_entries(const std::string& path) {
+  constexpr int max_entry_bytes = 512;
+  constexpr size_t max_entries = 100'000;
+  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+  std::ifstream in{path};
+  std::vector<std::string> result;
+  for (std::string word; result.size() < max_entries
+                         && in >> std::setw(max_entry_bytes) >> word;) {
+    if (word.rfind(byte_order_mark, 0) == 0)
+      word.erase(0, byte_order_mark.size());
+    if (word.find_first_of("#;") == 0)
+      in.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
+    else if (!word.empty())
+      result.push_back(word);
+  }
+  return result;
+}
+
 std::vector<listed_node> read_node_list(const std::string& directory,
                                         std::string& error) {
-  constexpr int max_entry_bytes = 512;
   auto path = directory + '/' + node_list_file;
-  std::ifstream in{path};
   std::vector<listed_node> result;
-  for (std::string word; in >> std::setw(max_entry_bytes) >> word;) {
+  for (const auto& word : read_list_entries(path)) {
     auto node = parse_listed_node(word);
     if (!node || node->name.empty()) {
       error = path + ": entry " + std::to_string(result.size() + 1)

@@ -24,6 +24,10 @@ struct listed_node {
 /// Reads "[NAME=]HOST[:PORT]", with an IPv6 address in square brackets.
 std::optional<listed_node> parse_listed_node(std::string_view text);
 
+/// The words of a list file, without a byte-order mark and without comments,
+/// which start with # or ;. Empty if the file cannot be read.
+std::vector<std::string> read_list_entries(const std::string& path);
+
 /// Has one "NAME=HOST:PORT" on each line.
 inline constexpr const char* node_list_file = "nodes";
 

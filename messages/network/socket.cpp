@@ -1,13 +1,17 @@
 #include "covey/messages/network/socket.hpp"
 
+#include "covey/core/base/parsing.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <netdb.h>
 #include <poll.h>
+#include <set>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -125,6 +129,31 @@ int listen_error(const std::string& host, uint16_t port) {
 
 bool can_listen(const std::string& host, uint16_t port) {
   return listen_error(host, port) == 0;
+}
+
+std::multimap<uint16_t, std::string> listening_addresses() {
+  // Workers have copies of one socket.
+  std::set<std::pair<uint16_t, std::string>> found;
+  std::error_code code;
+  for (std::filesystem::directory_iterator i{"/proc/self/fd", code}, end;
+       !code && i != end; i.increment(code)) {
+    auto fd = core::to_number<int>(i->path().filename().string()).value_or(-1);
+    int listens = 0;
+    socklen_t size = sizeof(listens);
+    ::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
+    sockaddr_storage storage{};
+    auto* address = reinterpret_cast<sockaddr*>(&storage);
+    size = sizeof(storage);
+    std::array<char, NI_MAXHOST> host{};
+    std::array<char, NI_MAXSERV> port{};
+    if (listens != 0 && ::getsockname(fd, address, &size) == 0
+        && ::getnameinfo(address, size, host.data(), host.size(), port.data(),
+                         port.size(), NI_NUMERICHOST | NI_NUMERICSERV)
+             == 0)
+      found.emplace(core::to_number<uint16_t>(port.data()).value_or(0),
+                    host.data());
+  }
+  return {found.begin(), found.end()};
 }
 
 uint64_t raise_descriptor_limit() {

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <netdb.h>
 #include <string>
@@ -42,6 +43,10 @@ int listen_error(const std::string& host, uint16_t port);
 /// True if this process could listen there now: the address is of this machine,
 /// and nobody else listens at the port.
 bool can_listen(const std::string& host, uint16_t port);
+
+/// The IP addresses on which this process listens for TCP connections, by port,
+/// as the kernel reports them. Empty without /proc.
+std::multimap<uint16_t, std::string> listening_addresses();
 
 /// Lets this process have as many descriptors as the system permits it, and
 /// says how many.

@@ -1,5 +1,7 @@
 #include "covey/messages/network/tls_context.hpp"
 
+#include "covey/core/base/utc_text.hpp"
+#include "covey/messages/network/certificate_facts.hpp"
 #include "covey/messages/network/openssl_ptr.hpp"
 
 #include <array>
@@ -52,6 +54,26 @@ ssl_ctx_ptr load(const tls_files& files) {
   return result;
 }
 
+/// Only what TLS 1.3 has too: forward secrecy, authenticated encryption, and
+/// neither renegotiation nor tickets.
+bool allow_tls12(SSL* x) {
+  SSL_set_options(x, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+  return SSL_set_cipher_list(x, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1
+         && SSL_set_min_proto_version(x, TLS1_2_VERSION) == 1;
+}
+
+std::string describe_loaded(SSL_CTX* x) {
+  auto* own = SSL_CTX_get0_certificate(x);
+  if (own == nullptr)
+    return "there is no certificate";
+  auto facts = facts_of(*own);
+  auto authorities
+    = sk_X509_OBJECT_num(X509_STORE_get0_objects(SSL_CTX_get_cert_store(x)));
+  return "the certificate has serial " + facts.serial + " and expires on "
+         + core::utc_text(facts.expiry_s, "%F")
+         + "; trusted CAs: " + std::to_string(authorities);
+}
+
 } // namespace
 
 struct tls_context::impl {
@@ -66,6 +88,7 @@ struct tls_context::impl {
   tls_options options;
   /// Of `loaded`.
   uint64_t expiry_s = 0;
+  warning tell_reload{};
 
   std::array<stamp, 3> stamps_now() const {
     return {stamp_of(files.certificate), stamp_of(files.key),
@@ -84,6 +107,8 @@ struct tls_context::impl {
     problem = check(files, role);
     if (problem.empty()) {
       if (auto fresh = load(files)) {
+        if (loaded && tell_reload)
+          tell_reload(describe_loaded(fresh.get()));
         loaded = std::move(fresh);
         expiry_s = first_expiry_s(files);
       } else {
@@ -112,7 +137,27 @@ tls_context::tls_context(tls_files files, tls_role role, warning warn,
   // nop
 }
 
+tls_context::tls_context(std::shared_ptr<impl> shared, tls_port port)
+  : impl_(std::move(shared)), port_(std::move(port)) {}
+
 tls_context::~tls_context() = default;
+
+tls_context_ptr tls_context::for_port(tls_port port) const {
+  return tls_context_ptr{new tls_context{impl_, std::move(port)}};
+}
+
+void tls_context::on_reload(warning tell) {
+  std::lock_guard<std::mutex> guard{impl_->mutex};
+  impl_->tell_reload = std::move(tell);
+}
+
+bool tls_context::is_valid_for(const std::string& host) {
+  std::lock_guard<std::mutex> guard{impl_->mutex};
+  impl_->refresh();
+  auto* own
+    = impl_->loaded ? SSL_CTX_get0_certificate(impl_->loaded.get()) : nullptr;
+  return own != nullptr && network::is_valid_for(*own, host);
+}
 
 const tls_options& tls_context::options() const {
   return impl_->options;
@@ -137,6 +182,12 @@ std::unique_ptr<tls_session> tls_context::accept(int socket,
   // A certificate that is presented is still verified.
   if (impl_->options.certificates == client_certificates::optional)
     SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
+  if (port_.allows_tls12 && !allow_tls12(ssl.get())) {
+    error = "OpenSSL does not support TLS 1.2";
+    return nullptr;
+  }
+  if (port_.on_rejection)
+    watch_rejections(*ssl, port_.on_rejection);
   auto result = std::make_unique<tls_session>(std::move(ssl), socket);
   result->allows_plaintext = impl_->options.mode != tls_mode::required;
   return result;

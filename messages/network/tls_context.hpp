@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/messages/network/rejection_watch.hpp"
 #include "covey/messages/network/tls_files.hpp"
 #include "covey/messages/network/tls_options.hpp"
 #include "covey/messages/network/tls_session.hpp"
@@ -11,6 +12,13 @@
 #include <string>
 
 namespace covey::network {
+
+/// How the connections of one port differ from those of another.
+struct tls_port {
+  bool allows_tls12 = false;
+  /// May be empty.
+  rejection_handler on_rejection;
+};
 
 /// Thread-safe. Files that change are read again before the next connection,
 /// so that replacing them (by rename) is all that a rotation takes.
@@ -34,10 +42,22 @@ public:
   const tls_options& options() const;
   /// As `first_expiry_s`, for the files in use.
   uint64_t expiry_s();
+  /// Whether clients that connect to `host` accept the certificate in use.
+  bool is_valid_for(const std::string& host);
+
+  /// `tell` gets one line about the new certificate each time changed files
+  /// have been loaded.
+  void on_reload(warning tell);
+  /// A context that shares the loaded files and the options with this one.
+  std::shared_ptr<tls_context> for_port(tls_port port) const;
 
 private:
   struct impl;
-  std::unique_ptr<impl> impl_;
+
+  tls_context(std::shared_ptr<impl> shared, tls_port port);
+
+  std::shared_ptr<impl> impl_;
+  tls_port port_;
 };
 
 using tls_context_ptr = std::shared_ptr<tls_context>;

@@ -1,5 +1,8 @@
 #include "covey/messages/network/tls_session.hpp"
 
+#include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/messages/network/certificate_facts.hpp"
+
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -30,7 +33,8 @@ void prepare() {
   errno = 0;
 }
 
-/// Empty unless the subject has exactly one common name.
+} // namespace
+
 std::string common_name(X509& certificate) {
   auto* subject = X509_get_subject_name(&certificate);
   auto at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
@@ -46,8 +50,6 @@ std::string common_name(X509& certificate) {
   return result;
 }
 
-} // namespace
-
 core::transport_identity tls_session::peer() const {
   using kind = core::transport_identity::kind;
   auto* certificate = SSL_get0_peer_certificate(ssl_.get());
@@ -56,7 +58,8 @@ core::transport_identity tls_session::peer() const {
   auto serves
     = X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
   return {serves ? kind::node_certificate : kind::client_certificate,
-          common_name(*certificate)};
+          common_name(*certificate),
+          core::canonical_serial(serial_text_of(*certificate)).value_or("")};
 }
 
 tls_session::tls_session(ssl_ptr ssl, int socket) : ssl_(std::move(ssl)) {

@@ -10,6 +10,9 @@
 
 namespace covey::network {
 
+/// Empty unless the subject has exactly one common name.
+std::string common_name(X509& certificate);
+
 /// What became of a step.
 enum class io_step {
   /// It moved bytes, or ended the handshake.

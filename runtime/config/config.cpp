@@ -5,6 +5,7 @@
 #include "covey/runtime/config/config_cluster.hpp"
 #include "covey/runtime/config/config_environment.hpp"
 #include "covey/runtime/config/config_help.hpp"
+#include "covey/runtime/config/config_machine.hpp"
 #include "covey/runtime/config/config_memory.hpp"
 #include "covey/runtime/config/config_names.hpp"
 #include "covey/runtime/config/config_schema.hpp"
@@ -77,7 +78,7 @@ void add_defaults_without_file(config_draft& draft) {
   if (is_unset("node.name"))
     config.node.name = alone ? "n1" : short_host_name();
   if (is_unset("node.data-directory"))
-    config.node.data_directory = "./covey-data";
+    config.node.data_directory = default_data_directory;
   if (is_unset("redis.port"))
     config.redis.port = 6379;
   if (is_unset("http.port"))
@@ -93,8 +94,11 @@ public:
   /// Takes the settings that no earlier source has given.
   bool read_implied(const implied_settings& settings) {
     source_.clear();
+    origin_ = "implied";
     if (!settings.error.empty())
       problem(settings.error);
+    for (const auto& line : settings.warnings)
+      draft.config.warnings.push_back(line);
     for (const auto& [name, value] : settings.values)
       if (draft.given.count(name) == 0)
         take({name, value});
@@ -104,6 +108,7 @@ public:
   /// Returns false if the rest of the configuration is unknown.
   bool read_file(const std::string& path) {
     source_ = "config " + path + ": ";
+    origin_ = "file";
     auto content = ini::read_config_file(path);
     if (!content.error.empty()) {
       problem(content.error);
@@ -119,6 +124,7 @@ public:
 
   void read_variables(const std::vector<environment_setting>& settings) {
     for (const auto& x : settings) {
+      origin_ = "environment";
       source_ = "environment: " + x.variable + ": ";
       take({x.name, x.value});
     }
@@ -126,6 +132,7 @@ public:
 
   void read_arguments(const std::vector<override_argument>& arguments) {
     source_ = "command line: ";
+    origin_ = "flag";
     std::set<std::string> seen;
     for (auto& x : arguments)
       if (!seen.insert(x.name).second)
@@ -214,9 +221,12 @@ private:
                              : assign(draft, section, *k, value);
     if (!line.empty())
       problem(line);
+    draft.config.setting_sources[section + '.' + key] = origin_;
   }
 
   std::string source_;
+  /// As in `node_config::setting_sources`.
+  const char* origin_ = "";
   std::set<std::string> unknown_;
 };
 

@@ -14,6 +14,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -100,6 +101,9 @@ struct node_config {
   std::vector<core::keyspace> listed_keyspaces;
   /// The names of those in the file, the environment and the flags.
   std::set<std::string> written_settings;
+  /// By name: "file", "environment", "flag", or "implied" by a preset, --certs
+  /// or --join. The other settings are omitted.
+  std::map<std::string, std::string> setting_sources;
   /// This node in `epoch.members`.
   core::member_index self = 0;
   /// Hash of the epoch that the cluster began with, if `epoch` is another.
@@ -110,6 +114,8 @@ struct node_config {
   bool restored = false;
   /// False if all settings come from flags, the environment and defaults.
   bool has_file = true;
+  /// Doubts about the settings that do not stop the node, for its log.
+  std::vector<std::string> warnings;
   /// The memory budgets and what they derive from
   /// (runtime/config/config_memory.hpp).
   core::memory_request memory_request;

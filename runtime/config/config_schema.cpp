@@ -38,6 +38,16 @@ knob required(const char* example, const std::string& without_file) {
   return setting;
 }
 
+knob live(knob setting) {
+  setting.is_live = true;
+  return setting;
+}
+
+knob expert(knob setting) {
+  setting.is_expert = true;
+  return setting;
+}
+
 } // namespace accepted_values
 
 /// How a member of type T is written in a file. Durations are plain numbers.
@@ -105,14 +115,14 @@ struct section_binder {
 };
 
 std::vector<knob> make_schema() {
+  using namespace accepted_values;
   std::vector<knob> result;
 #define COVEY_SECTION(name, help)                                              \
   {                                                                            \
     using section = name##_section;                                            \
     const section_binder<section> binder{#name, &node_config::name};
 #define COVEY_SETTING(type, member, key, initial, accepted, help)              \
-  result.push_back(                                                            \
-    binder.bind(&section::member, key, accepted_values::accepted, help));
+  result.push_back(binder.bind(&section::member, key, accepted, help));
 #define COVEY_END_SECTION }
 #include "covey/runtime/config/settings.def"
 

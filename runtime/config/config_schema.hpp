@@ -53,6 +53,10 @@ struct knob {
   /// Shown in annotated.conf for a setting that has a `default_note`.
   knob_value example;
   bool required = false;
+  /// The cluster can set it, and it changes without a restart.
+  bool is_live = false;
+  /// No guide needs it, so the references list it last.
+  bool is_expert = false;
   /// Takes a value of the right type, range and choice. Returns what is wrong
   /// with it otherwise, or an empty string. `instance` names the keyspace.
   std::function<std::string(config_draft&, const std::string& instance,

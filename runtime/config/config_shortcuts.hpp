@@ -1,4 +1,4 @@
-// The flags that stand for several settings: --preset, --certs and --join.
+// Flags that stand for several settings, and --preset among them.
 
 #pragma once
 
@@ -14,15 +14,10 @@ struct implied_settings {
   std::map<std::string, std::string> values;
   /// If it is set, the values do not count.
   std::string error;
+  text_list warnings{};
 };
 
 /// Several presets give each protocol its own keyspaces, and open the console.
 implied_settings preset_settings(const text_list& names);
-
-/// Finds out which of the nodes this is, which may resolve their host names.
-/// `draft` has all other sources. `certs` or `join` may be empty.
-implied_settings machine_settings(const config_draft& draft,
-                                  const std::string& certs,
-                                  const text_list& join);
 
 } // namespace covey::runtime

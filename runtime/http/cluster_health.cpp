@@ -6,6 +6,7 @@
 #include "covey/messages/status/data_centres.hpp"
 #include "covey/messages/status/partition_geography.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
+#include "covey/runtime/http/idle_databases.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -169,6 +170,20 @@ constexpr member_rule member_rules[] = {
      auto expiry_s = m["security.certificate_expiry_s"];
      return expiry_s != 0 && expiry_s < m.now_s + min_certificate_life_s;
    }},
+  {severity::warning, "The TLS certificate lacks the node's address",
+   "Clients that verify names cannot connect. The node's log has the address "
+   "and the `covey certs` command that adds it.",
+   "security.md#names-in-certificates",
+   [](const member_facts& m) {
+     return m["security.certificate_mismatch"] != 0;
+   }},
+  {severity::notice, "Log lines were dropped since the start",
+   "Check the disk of the log and the audit log, or the collector that reads "
+   "them.",
+   "run.md#read-and-rotate-the-log",
+   [](const member_facts& m) {
+     return m["log.dropped_lines"] + m["log.dropped_audit_lines"] != 0;
+   }},
   {severity::notice, "An actor has crashed and was restarted",
    "This is a bug in covey. Report it and include the node's log.",
    "troubleshoot.md",
@@ -247,18 +262,19 @@ void judge_partitions(const cluster_survey& survey,
     }
 }
 
-void find_in_partitions(cluster_health& out) {
+void find_in_partitions(const wire::StatusReply& status, cluster_health& out) {
   auto in_state = [](const char* state) {
     return [state](const partition_row& row) {
       return row.state == state;
     };
   };
-  auto add = [&out](auto applies, finding x) {
-    std::vector<std::string> counts;
+  auto add = [&status, &out](auto applies, finding x) {
+    std::map<std::string, partition_count> by_keyspace;
     for (const auto& [keyspace, rows] : out.partitions)
-      if (auto n = std::count_if(rows.begin(), rows.end(), applies))
-        counts.push_back(std::to_string(n) + " of "
-                         + std::to_string(rows.size()) + " in " + keyspace);
+      by_keyspace[keyspace] = {
+        static_cast<size_t>(std::count_if(rows.begin(), rows.end(), applies)),
+        rows.size()};
+    auto counts = describe_counts(status, by_keyspace);
     x.problem += ": " + list_of_names(counts);
     if (!counts.empty())
       out.findings.push_back(std::move(x));
@@ -464,7 +480,7 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   judge_partitions(survey, table, result);
   find_in_topology(survey.status, result);
   find_in_members(survey, result);
-  find_in_partitions(result);
+  find_in_partitions(survey.status, result);
   find_in_changes(survey, result);
   find_in_keyspaces(survey.status, result);
   find_in_tables(survey.status, result);

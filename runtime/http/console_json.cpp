@@ -1,9 +1,12 @@
 #include "covey/runtime/http/console_json.hpp"
 
+#include "covey/core/base/printable.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
 #include "covey/messages/status/data_centres.hpp"
 #include "covey/messages/status/partition_health.hpp"
 #include "covey/runtime/http/cluster_health.hpp"
+#include "covey/runtime/http/idle_databases.hpp"
+#include "covey/runtime/http/load_json.hpp"
 #include "covey/runtime/http/report_lists.hpp"
 #include "covey/runtime/http/status_json.hpp"
 
@@ -117,7 +120,7 @@ json keyspace_changes_json(const wire::StatusReply& status) {
 json backup_json(const wire::BackupRecord& x) {
   if (x.completed_us() == 0)
     return nullptr;
-  return {{"id", escaped_text(x.id())},
+  return {{"id", core::escaped_text(x.id())},
           {"date_ms", x.completed_us() / 1'000},
           {"keys", x.keys()},
           {"bytes", x.bytes()},
@@ -143,11 +146,13 @@ json overview_json(const cluster_survey& survey) {
           {"members", members_json(survey)},
           {"data_centres", centres_json(survey)},
           {"keyspaces", keyspaces_json(status)},
+          {"idle_databases", idle_databases(status)},
           {"partitions", partitions_json(health)},
           {"changes", changes_json(status)},
           {"keyspace_changes", keyspace_changes_json(status)},
           {"joins_held", status.joins_held()},
           {"events", events_json(survey)},
+          {"last_hour", last_hour_json(survey)},
           {"backup", backup_json(survey.last_backup)},
           {"oldest_point_ms", survey.last_backup.points().oldest_ms()},
           {"newest_point_ms", survey.last_backup.points().newest_ms()}};
@@ -167,6 +172,7 @@ std::string console_json::write(const survey_ptr& survey, const caller& by) {
   json viewer{
     {"name", by.policy->enforced ? by.who.describe() : ""},
     {"reads_all", by.may.has(core::keyspace_right::read, core::all_keyspaces)},
+    {"top", top_json(*survey, by)},
     {"hot_keys", hot_keys_json(*survey, by.may)},
     {"slow_commands", slow_commands_json(*survey, by.may)},
     {"warnings", warnings_json(*survey, by.may)}};

@@ -98,6 +98,16 @@ constexpr metric_family derived_metrics[] = {
   {"dynamodb_request_duration_seconds", "histogram", "operation,outcome",
    "Latency of DynamoDB requests inside this node. The outcome is `ok` or the "
    "type of the error."},
+  {"user_requests_total", "counter", "user",
+   "Requests of a user on all ports of this node. The label is empty for "
+   "clients without a user, and `(others)` after the first 100 users."},
+  {"user_errors_total", "counter", "user",
+   "Requests of a user that were refused or have failed."},
+  {"user_execution_seconds_total", "counter", "user",
+   "Time for which the requests of a user have executed, on any node."},
+  {"user_waiting_seconds_total", "counter", "user",
+   "Time for which the requests of a user have waited for other requests, the "
+   "network and the disks."},
   {"statistic", "untyped", "name",
    "A statistic that has no metric of its own. Normally absent."},
 };
@@ -429,6 +439,21 @@ void add_operations(const worker_latencies& latencies, exposition& out) {
                   out.family(derived_metric(metric)));
 }
 
+void add_user_totals(const user_totals& users, exposition& out) {
+  auto seconds = statistic_units::microseconds;
+  for (const auto& [name, x] : users) {
+    auto labels = label("user", name);
+    out.add(derived_metric("user_requests_total"), labels,
+            std::to_string(x.requests));
+    out.add(derived_metric("user_errors_total"), labels,
+            std::to_string(x.errors));
+    out.add(derived_metric("user_execution_seconds_total"), labels,
+            number(x.execution_ns / 1000, seconds));
+    out.add(derived_metric("user_waiting_seconds_total"), labels,
+            number(x.waiting_us, seconds));
+  }
+}
+
 /// Stands for the suffix of a statistic's name in the reference.
 const char* placeholder_of(const statistic_info& info) {
   if (info.label().empty())
@@ -515,7 +540,8 @@ std::string escape_label(std::string_view text) {
 }
 
 std::string metrics_text(const wire::StatusReply& status,
-                         const worker_latencies& latencies) {
+                         const worker_latencies& latencies,
+                         const user_totals& users) {
   exposition out;
   add_overview(status, out);
   add_data_centres(status, out);
@@ -534,6 +560,7 @@ std::string metrics_text(const wire::StatusReply& status,
   add_latencies(latencies, out);
   add_port_latencies(latencies, out);
   add_operations(latencies, out);
+  add_user_totals(users, out);
   return out.str();
 }
 

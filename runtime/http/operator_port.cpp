@@ -60,7 +60,7 @@ operator_port::open(const node_config& settings, worker_latencies latencies,
     security.tls = network::tls_mode::required;
     // Probes have no certificate.
     security.client_certificate = network::client_certificates::optional;
-    config.tls = tls_context_of(security);
+    config.tls = port_tls(tls_context_of(security), security, "http");
   }
   config.address = at.address;
   config.port = at.port;
@@ -253,8 +253,8 @@ void operator_port::answer_user(const std::string& path,
   auto may = policy->enforced ? core::permissions{*policy, who}
                               : core::permissions::unrestricted();
   if (who.login.user.empty() && !who.name().empty())
-    record_audit(*context, {audit_entry::kind::login, "http", who.name(),
-                            address, "certificate"});
+    record_audit(*context, certificate_login("http", who.transport, address,
+                                             policy.get()));
   if (may.has(core::cluster_role::monitor))
     return answer_page(
       path, std::make_shared<const caller>(caller{who, {}, policy, may}),
@@ -280,7 +280,8 @@ void operator_port::answer_page(const std::string& path, const caller_ptr& by,
   } else if (path == "/metrics") {
     answer_status(by, reply, "text/plain; version=0.0.4; charset=utf-8",
                   [this](const auto& status) {
-                    return metrics_text(status, latencies_);
+                    return metrics_text(status, latencies_,
+                                        node()->accounts().by_user());
                   });
   } else {
     say(reply, 404, unknown_path);

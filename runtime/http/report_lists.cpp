@@ -13,6 +13,7 @@ namespace covey::runtime {
 
 namespace {
 
+using core::escaped_text;
 using nlohmann::json;
 using member_event = wire::MemberReport::Event;
 
@@ -72,29 +73,7 @@ json merged_events(const cluster_survey& survey,
   return result;
 }
 
-/// The length of the printable character that `bytes` begin with, or 0.
-size_t printable_length(std::string_view bytes) {
-  for (size_t n = 1; n <= std::min<size_t>(bytes.size(), 4); ++n)
-    if (core::printable_text(bytes.substr(0, n), n) == bytes.substr(0, n))
-      return n;
-  return 0;
-}
-
 } // namespace
-
-std::string escaped_text(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string result;
-  while (!bytes.empty()) {
-    auto length = printable_length(bytes);
-    size_t byte = static_cast<unsigned char>(bytes.front());
-    if (length == 0)
-      result += {'\\', 'x', digits[byte >> 4], digits[byte & 0xf]};
-    result += bytes.substr(0, length);
-    bytes.remove_prefix(std::max<size_t>(length, 1));
-  }
-  return result;
-}
 
 json events_json(const cluster_survey& survey) {
   return merged_events(survey, &wire::MemberReport::events);

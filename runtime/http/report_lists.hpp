@@ -7,14 +7,8 @@
 #include "covey/messages/survey.hpp"
 
 #include <nlohmann/json_fwd.hpp>
-#include <string>
-#include <string_view>
 
 namespace covey::runtime {
-
-/// Valid UTF-8, with `\xNN` for each byte that is invalid, or belongs to a
-/// control character or a change of the writing direction.
-std::string escaped_text(std::string_view bytes);
 
 /// Newest first. What several members report at about one time is one row.
 nlohmann::json events_json(const cluster_survey& survey);

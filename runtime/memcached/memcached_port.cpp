@@ -15,7 +15,7 @@ using memcached::protocol::port_counters;
 using memcached::protocol::statistics;
 
 struct memcached_limits {
-  size_t clients = 0;
+  core::live_value<size_t> clients = 0;
   size_t value_bytes = 0;
   uint64_t started_us = 0;
 };
@@ -30,7 +30,7 @@ std::optional<statistics> memcached_statistics(std::string_view group,
   };
   if (group == "settings")
     return statistics{{"maxbytes", total(&node_counters::cache_limit_bytes)},
-                      {"maxconns", to_string(limits.clients)},
+                      {"maxconns", to_string(limits.clients.get())},
                       {"num_threads", to_string(node.worker.count())},
                       {"item_size_max", to_string(limits.value_bytes)}};
   // There are no slab classes to list.
@@ -49,7 +49,7 @@ std::optional<statistics> memcached_statistics(std::string_view group,
     {"time", to_string(node.date_us() / 1'000'000)},
     {"version", std::string{memcached::reported_version}},
     {"pointer_size", to_string(8 * sizeof(void*))},
-    {"max_connections", to_string(limits.clients)},
+    {"max_connections", to_string(limits.clients.get())},
     {"curr_connections", total(&node_counters::memcached_clients)},
     {"accepting_conns", "1"},
     {"rusage_user", seconds(usage.ru_utime)},
@@ -72,7 +72,7 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   out->rejection = "ERROR Too many open connections\r\n";
   out->connections = &node_counters::memcached_clients;
   constexpr auto overhead = memcached::protocol::envelope_bytes;
-  memcached_limits limits{at.clients,
+  memcached_limits limits{out->max_clients,
                           std::max<size_t>(config.limits.value_bytes, overhead)
                             - overhead,
                           uptime_us()};

@@ -93,7 +93,8 @@ basic_port_state::open_session(new_client client) {
      config_->protocol,
      client.address.substr(0, client.address.rfind(':')),
      {config_->tls ? transport::anonymous : transport::plaintext, {}},
-     std::move(client.on_output)});
+     std::move(client.on_output),
+     client.address});
 }
 
 bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,

@@ -96,6 +96,9 @@ private:
   const core::client_memory& memory() const override {
     return broker_->memory();
   }
+  request_meter& meter() override {
+    return with_.node->meter();
+  }
   bool visit_local_item(uint32_t keyspace, std::string_view key, bool writes,
                         const item_visitor& visit) override;
 
@@ -114,6 +117,9 @@ private:
   }
   uint64_t now_us() const override {
     return cache_->now_us();
+  }
+  uint64_t elapsed_us(uint64_t since_us) const override {
+    return with_.node->wall_us() - since_us;
   }
   void after(uint64_t delay_ms, std::function<void()> f) override;
   void end_request(uint32_t keyspace, uint64_t started_us,

@@ -11,10 +11,7 @@ namespace covey::runtime {
 port_acceptor::port_acceptor(worker_actors brokers, const port_config& config,
                              const node_context_ptr& node)
   : brokers_(std::move(brokers)), max_clients_(config.max_clients),
-    max_with_extras_(
-      config.takes_extra_clients
-        ? core::user_accounts::connections_of_all_users(max_clients_)
-        : max_clients_),
+    takes_extra_clients_(config.takes_extra_clients),
     balance_(static_cast<uint32_t>(brokers_.by_worker.size()),
              {config.connection_group,
               [node](uint32_t worker) {
@@ -28,8 +25,11 @@ void port_acceptor::accept(int socket, bool is_on_second_socket) {
   x.socket = std::make_shared<caf::detail::socket_guard>(socket);
   x.id = ++last_id_;
   x.is_on_second_socket = is_on_second_socket;
-  if (*clients_ < max_with_extras_) {
-    x.is_extra = ++*clients_ > max_clients_;
+  auto limit = max_clients_.get();
+  if (*clients_ < (takes_extra_clients_
+                     ? core::user_accounts::connections_of_all_users(limit)
+                     : limit)) {
+    x.is_extra = ++*clients_ > limit;
     x.admission
       = {clients_.get(), [clients = clients_, counted = chosen.counted](void*) {
            --*clients;

@@ -44,8 +44,8 @@ public:
 
 private:
   worker_actors brokers_;
-  size_t max_clients_;
-  size_t max_with_extras_;
+  core::live_value<size_t> max_clients_;
+  bool takes_extra_clients_;
   connection_balance balance_;
   std::shared_ptr<std::atomic<size_t>> clients_
     = std::make_shared<std::atomic<size_t>>(0);

@@ -98,11 +98,8 @@ port_broker::port_broker(caf::io::broker& self, event_loop& loop,
     memory_(worker_.budget, config.client_answer_bytes),
     slicer_(make_slicer<slice_atom>()), fan_out_(make_slicer<fan_out_atom>()),
     connections_(self, config, *worker_.node, memory_, fan_out_),
-    board_(gate_of(*worker_.node)) {
-  host.calls().to_leaders.share(
-    [&gate = board_.gate()](uint32_t keyspace, std::string_view key) {
-      gate.note_key(keyspace, key);
-    });
+    board_(gate_of(*worker_.node), host.traces()) {
+  host.calls().to_leaders.share();
   factory_.emplace(socket_loop(loop_), connection_settings());
 }
 
@@ -166,9 +163,10 @@ network::middleman_config port_broker::connection_settings() {
         if (session == nullptr)
           return;
         if (!peer.name.empty())
-          record_audit(*worker_.node,
-                       {audit_entry::kind::login, config_.protocol, peer.name,
-                        self_.remote_addr(x), "certificate"});
+          record_audit(
+            *worker_.node,
+            certificate_login(config_.protocol, peer, self_.remote_addr(x),
+                              worker_.node->cluster.callers.policy().get()));
         protocol_.identify(*session, peer);
       };
   result.handshake_limit

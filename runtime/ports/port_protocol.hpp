@@ -5,6 +5,7 @@
 
 #include "covey/actors/node/clients/client_registry.hpp"
 #include "covey/actors/ports/port_session.hpp"
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cluster/access/permissions.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
@@ -33,13 +34,13 @@ struct port_config {
   network::tls_context_ptr tls;
   /// limits.client-answer-mb.
   uint64_t client_answer_bytes = 16 << 20;
-  size_t max_clients = 10'000;
+  core::live_value<size_t> max_clients = 10'000;
   /// runtime.connection-group.
   uint32_t connection_group = 1;
   /// Whether the protocol is also offered clients with `is_extra`.
   bool takes_extra_clients = false;
   /// 0: clients may be silent for as long as they like.
-  uint64_t idle_ms = 0;
+  core::live_value<uint64_t> idle_ms = 0;
   /// security.login-timeout-s.
   std::chrono::milliseconds login_timeout{};
   std::shared_ptr<client_registry> clients;

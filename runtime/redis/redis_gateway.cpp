@@ -188,6 +188,7 @@ void redis_gateway_state::tick() {
   blocked_.commands.tick();
   pubsub_->surveys().tick();
   monitor_.keys.tick();
+  monitor_.follow_threshold(config().slowlog_us);
   failover().tick();
   if (is_first_worker(node()))
     pubsub_->changes().tick();

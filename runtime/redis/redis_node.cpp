@@ -89,13 +89,14 @@ std::map<std::string, std::string> redis_node::figures(size_t database) const {
     used = node_->cluster.meters.of(ks->id).total_bytes;
   auto result = process_figures(
     *node_, (now_us() - config_->started_us) / 1'000'000, used);
-  result["Clients"] += core::info_line("maxclients", config_->max_clients);
+  result["Clients"]
+    += core::info_line("maxclients", config_->max_clients.get());
   return result;
 }
 
 std::map<std::string, std::string> redis_node::settings() const {
   return {
-    {"maxclients", std::to_string(config_->max_clients)},
+    {"maxclients", std::to_string(config_->max_clients.get())},
     {"port", std::to_string(node_->redis_port)},
     {"proto-max-bulk-len", std::to_string(config_->limits.argument_bytes)},
     {"timeout", std::to_string((config_->idle_ms + 999) / 1000)}};

@@ -25,6 +25,8 @@ struct redis_gateway_config : port_config {
   std::vector<std::string> sentinel_names;
   core::notification_flags notifications;
   size_t tracking_table_bytes = 64 << 20;
+  /// redis.slowlog-us.
+  core::live_value<int64_t> slowlog_us = 10'000;
   redis_users users;
   /// By worker.
   worker_latencies latencies;
@@ -64,6 +66,9 @@ public:
   }
   uint64_t date_ms() const override {
     return ttl_start_us(*node_) / 1000;
+  }
+  request_meter& meter() override {
+    return node_->meter();
   }
   uint64_t now_us() const override {
     return message_uptime_us();

@@ -33,6 +33,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->limits.argument_bytes = config.limits.value_bytes;
   out->tracking_table_bytes = config.memory.queue_mb << 20;
   out->cluster = at.cluster;
+  out->slowlog_us = at.slowlog_us;
   out->close_when_cut_off = at.close_when_cut_off;
   out->sentinel_names = at.sentinel_names;
   out->notifications = *notifications;

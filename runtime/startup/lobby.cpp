@@ -2,6 +2,7 @@
 
 #include "covey/messages/errors.hpp"
 #include "covey/messages/place_request.hpp"
+#include "covey/runtime/security.hpp"
 #include "covey/runtime/startup/inquiry.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -75,7 +76,7 @@ bool lobby::open(const core::member& self, uint64_t founding_hash,
     return true;
   inquiry process{config_};
   network::middleman_config doors;
-  doors.tls = process.tls();
+  doors.tls = port_tls(process.tls(), config_.security, "native");
   if (doors.tls) {
     // There are no users yet, so only nodes may send anything.
     core::access_policy policy;

@@ -18,6 +18,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
@@ -200,6 +201,21 @@ int check_here(const node_config& config) {
   return check_partitions(*store) && sound ? 0 : exit_damaged;
 }
 
+/// The log starts after the fork, which its thread would not survive.
+int check_with_log(const node_config& config) {
+  auto error
+    = start_logging(config.log.level, config.log.file, config.log.format);
+  if (!error.empty()) {
+    std::fprintf(stderr, "coveyd: %s\n", error.c_str());
+    return 1;
+  }
+  // What the engine stores is for its owner alone.
+  ::umask(0077);
+  auto code = check_here(config);
+  drain_logs();
+  return code;
+}
+
 } // namespace
 
 uint64_t row_cache_mb(const node_config& config) {
@@ -238,7 +254,7 @@ int check_store(const node_config& config) {
   std::fflush(nullptr);
   auto child = ::fork();
   if (child == 0) {
-    auto code = check_here(config);
+    auto code = check_with_log(config);
     std::fflush(nullptr);
     ::_exit(code);
   }

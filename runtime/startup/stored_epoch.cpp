@@ -83,11 +83,18 @@ void note_epoch(const node_config& config, uint64_t seed_hash,
                  error.text);
 }
 
-void note_older_format(storage::engine& engine, const node_config& config,
-                       uint64_t seed_hash, const core::epoch& noted) {
+void note_epoch_at_stop(storage::engine& engine, const node_config& config,
+                        uint64_t seed_hash, const core::epoch& noted) {
   storage::failure ignored;
   auto stored = stored_epoch(engine, config, ignored);
-  if (!stored || core::format_of(*stored) >= core::format_of(noted))
+  auto address_in
+    = [me = config.epoch.members[config.self].id](const core::epoch& x) {
+        const auto& member = x.members[x.find_member(me).value()];
+        return std::pair{member.host, member.port};
+      };
+  if (!stored
+      || (core::format_of(*stored) >= core::format_of(noted)
+          && address_in(*stored) == address_in(noted)))
     return;
   engine.sync();
   note_epoch(config, seed_hash, *stored);

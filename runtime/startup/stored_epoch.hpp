@@ -29,9 +29,10 @@ void note_epoch(const node_config& config, uint64_t seed_hash,
                 const core::epoch& epoch);
 
 /// For a node that stops. If the stored epoch has an older format than `noted`,
-/// notes it instead, so that an older release can read the member file.
-void note_older_format(storage::engine& engine, const node_config& config,
-                       uint64_t seed_hash, const core::epoch& noted);
+/// notes it instead, so that an older release can read the member file. Does
+/// the same if the node has moved, so that the next start knows its address.
+void note_epoch_at_stop(storage::engine& engine, const node_config& config,
+                        uint64_t seed_hash, const core::epoch& noted);
 
 /// Whether another member of `epoch` has the name and the address of `me`: the
 /// same node in a later life, of which this one's data is an old copy.

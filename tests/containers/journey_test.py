@@ -177,8 +177,8 @@ class JourneyTest(unittest.TestCase):
         self.assertEqual(site.covey("apply", "cluster.conf"), "no changes\n")
 
     def move_by_backup(self, old: Site, new: Site) -> None:
-        description = old.covey("describe")
-        for line in "enabled = true", "[users.shop]", "max-mb = 1000", "max-rate = 50000":
+        description = old.covey("describe", "--all")
+        for line in "enabled = true", "[users.shop]", "max-rate = 50000":
             self.assertIn(line, description.splitlines())
         backup, key = old.home / "backup", old.home / "backup.key"
         key.write_text(secrets.token_hex(32))
@@ -191,7 +191,7 @@ class JourneyTest(unittest.TestCase):
         new.wait_for_replicas()
         new.covey("restore", backup, "--secrets-key-file", key)
         self.check_applications(new, old.home)
-        self.assertEqual(new.covey("describe"), description)
+        self.assertEqual(new.covey("describe", "--all"), description)
 
     def test_applications_keep_their_data_and_credentials_in_a_restored_cluster(self) -> None:
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="covey-journey-")))

@@ -61,7 +61,7 @@ class PresetCase(ProcessTest):
         wait_until(lambda: self.cluster.covey(*command).code == 0, WAIT_SECONDS, f"{name} serves")
 
     def describe(self) -> str:
-        return str(self.done(self.cluster.covey("describe")).decode())
+        return str(self.done(self.cluster.covey("describe", "--all")).decode())
 
     def connect_redis(self, node: str = "n1") -> resp.Connection:
         port = self.cluster[node].knobs["redis.port"]

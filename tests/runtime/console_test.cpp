@@ -2,7 +2,10 @@
 
 #define CAF_SUITE runtime.console
 
+#include "covey/core/base/printable.hpp"
+#include "covey/messages/status/cluster_top.hpp"
 #include "covey/runtime/http/cluster_health.hpp"
+#include "covey/runtime/http/load_json.hpp"
 #include "covey/runtime/http/report_lists.hpp"
 #include "covey/runtime/http/status_json.hpp"
 
@@ -15,6 +18,7 @@ namespace console_test {
 
 using namespace covey;
 using namespace covey::runtime;
+using core::escaped_text;
 
 namespace {
 
@@ -156,6 +160,52 @@ CAF_TEST(only the newest hundred events are listed) {
   auto rows = events_json(survey);
   CAF_REQUIRE_EQUAL(rows.size(), 100u);
   CAF_CHECK_EQUAL(rows[99]["text"].get<std::string>(), "51");
+}
+
+CAF_TEST(an outage names default before the idle databases) {
+  auto add = [this](const std::string& name) {
+    auto& keyspace = *survey.status.add_keyspaces();
+    keyspace.set_name(name);
+    keyspace.set_partitions(1);
+  };
+  for (int i = 1; i < 16; ++i)
+    add("db" + std::to_string(i));
+  add("default");
+  survey.status.mutable_keyspaces(6)->mutable_usage()->set_keys(1);
+  CAF_CHECK_EQUAL(health_of_cluster(survey).findings.at(0).problem,
+                  "Partitions without a leader: 1 of 1 in default, 1 of 1 in "
+                  "db7, 14 of 14 in 14 idle Redis databases");
+}
+
+CAF_TEST(top adds up the members and names those that are missing) {
+  auto& silent = *survey.status.add_members();
+  silent.set_name("n4");
+  silent.set_id("n4");
+  core::top_table own;
+  own.add(core::top_group::keys, {"k", {}, "shop"}, {5, 1, 30, 70});
+  for (const auto* name : {"n1", "n2"}) {
+    write_top(own, *survey.reports[name].mutable_top());
+    survey.reports[name].mutable_top()->add_rows()->set_group(99);
+  }
+  auto top
+    = cluster_top(survey, {{}, {}, {}, core::permissions::unrestricted()});
+  CAF_REQUIRE_EQUAL(top.rows_size(), 1);
+  CAF_CHECK_EQUAL(top.rows(0).requests(), 10.0);
+  CAF_CHECK_EQUAL(top.older_members().at(0), "n3");
+  CAF_CHECK_EQUAL(top.silent_members().at(0), "n4");
+}
+
+CAF_TEST(the last hour adds up the members and fills the gaps) {
+  auto now = 100 * day_us / (10 * second_us);
+  for (const auto* name : {"n1", "n2"})
+    for (auto number : {now - 1000, now - 4}) {
+      auto& period = *survey.reports[name].add_history();
+      period.set_number(number);
+      period.set_requests(7);
+    }
+  auto rows = last_hour_json(survey)["rows"];
+  CAF_REQUIRE_EQUAL(rows.size(), 3u);
+  CAF_CHECK_EQUAL(rows[0][1].dump() + ' ' + rows[1][1].dump(), "14 0");
 }
 
 CAF_TEST(bytes that are not printable are escaped) {

@@ -30,12 +30,13 @@ std::string read(const std::string& path) {
 
 } // namespace
 
-CAF_TEST(lines have time and level and are out at once) {
+CAF_TEST(lines have time and level) {
   temporary_folder folder;
   auto path = (folder.path() / "log").string();
   CAF_CHECK_EQUAL(start_logging(log_level::info, path), "");
   spdlog::debug("node n1 is not heard");
   spdlog::info("node n1 starts");
+  drain_logs();
   std::regex line{
     "\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}[+-]\\d\\d:"
     "\\d\\d info node n1 starts\n"};
@@ -65,6 +66,7 @@ CAF_TEST(a log file that was moved away is opened anew) {
   fs::rename(path, path + ".1");
   reopen_log();
   spdlog::info("node n1 goes on");
+  drain_logs();
   CAF_CHECK_NOT_EQUAL(read(path).find("node n1 goes on"), std::string::npos);
   CAF_CHECK_EQUAL(read(path + ".1").find("node n1 goes on"), std::string::npos);
   // Whoever has made it already has said who may read it.
@@ -93,6 +95,20 @@ CAF_TEST(a flood of refusals is counted and hides no other audit entry) {
     R"({"time":"1970-01-01T00:00:01.002Z","node":"n1","event":"refusal",)"
     R"("port":"redis","user":"a\n","address":"::1","text":"why",)"
     R"("suppressed":7})");
+}
+
+CAF_TEST(suppressed entries are reported also if no further entry follows) {
+  audit_log log{"n1"};
+  for (uint64_t i = 0; i < audit_log::max_failures_per_s + 3; ++i)
+    log.line_for({covey::audit_entry::kind::failed_login}, 0);
+  CAF_CHECK(log.summaries(999'999).empty());
+  auto lines = log.summaries(1'000'000);
+  CAF_REQUIRE_EQUAL(lines.size(), 1U);
+  CAF_CHECK_EQUAL(lines[0],
+                  R"({"time":"1970-01-01T00:00:01.000Z","node":"n1",)"
+                  R"("event":"failed_login","port":"","user":"","address":"",)"
+                  R"("text":"lines beyond the rate limit","suppressed":3})");
+  CAF_CHECK(log.summaries(2'000'000, true).empty());
 }
 
 } // namespace logging_test

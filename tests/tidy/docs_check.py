@@ -134,6 +134,7 @@ def test_names() -> Iterator[str]:
         text = file.read_text()
         yield from re.findall(r"\b(?:NAME |covey_\w+\()(\w+\.[\w.]+)\s", text)
         yield from (f"chaos.{x}" for x in re.findall(r"covey_chaos_run\((\w+)", text))
+        yield from (f"process.{x}" for x in re.findall(r"covey_process_test\(process (\w+)", text))
 
 
 @cache

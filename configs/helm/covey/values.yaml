@@ -33,10 +33,12 @@ keyspaces:
     policy: linearizable
 
 # The text of a description for `covey apply`, as with `--set-file description=cluster.conf`. Each
-# installation and upgrade applies it after `access.users`, and so undoes other changes to what it
+# installation, upgrade and rollback applies it after `access.users`, and so undoes other changes to what it
 # lists. It removes no user or keyspace. Its secret files are the keys of `access.secret`. If it is
 # what switches access control on, it must also list `backup.user` and `monitoring.user`.
 description: ""
+# Lets the description delete data, or give a port other data. Set it for one upgrade only.
+deleteData: false
 
 # Other settings of docs/reference/settings.md, by section.
 settings:

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 
 #include <algorithm>
 
@@ -64,34 +65,13 @@ std::string describe_user(const user& x) {
   return result;
 }
 
-} // namespace
-
-std::string encode_policy(const access_policy& x) {
-  std::string result;
-  byte_writer out{result};
-  write_policy(out, x);
-  return result;
-}
-
-std::optional<access_policy> decode_policy(std::string_view bytes) {
-  access_policy result;
-  byte_reader in{bytes};
-  if (bytes.size() > max_policy_bytes || !read_policy(in, result) || !in.done()
-      || !problem_of(result).empty())
-    return std::nullopt;
-  return result;
-}
-
-uint64_t policy_hash(const access_policy& x) {
-  return hash64(encode_policy(x));
-}
-
-std::string apply_change(access_policy& policy, const access_change& change) {
+std::string change_users(access_policy& policy, const access_change& change) {
   using verb = access_change::verb;
   if (change.what == verb::replace) {
     if (policy_hash(policy) != change.replaced_hash)
       return "the users were changed meanwhile; run the command again";
-    policy = change.replacement;
+    policy.enforced = change.replacement.enforced;
+    policy.users = change.replacement.users;
     return {};
   }
   if (change.what == verb::enable || change.what == verb::disable) {
@@ -120,6 +100,38 @@ std::string apply_change(access_policy& policy, const access_change& change) {
   return {};
 }
 
+} // namespace
+
+std::string encode_policy(const access_policy& x) {
+  std::string result;
+  byte_writer out{result};
+  write_policy(out, x);
+  return result;
+}
+
+std::optional<access_policy> decode_policy(std::string_view bytes) {
+  access_policy result;
+  byte_reader in{bytes};
+  if (bytes.size() > max_policy_bytes || !read_policy(in, result) || !in.done()
+      || !problem_of(result).empty())
+    return std::nullopt;
+  return result;
+}
+
+uint64_t policy_hash(const access_policy& x) {
+  return hash64(encode_policy(x));
+}
+
+std::string apply_change(access_policy& policy, const access_change& change) {
+  auto error = change_users(policy, change);
+  if (change.clears_revoked_certificates)
+    clear_revoked_certificates(policy, change.name);
+  for (const auto& [name, serial] : change.revoked_certificates)
+    if (error.empty())
+      error = revoke_certificate(policy, name, serial);
+  return error;
+}
+
 std::string difference(const access_policy& from, const access_policy& to) {
   std::string result;
   auto add = [&result](const std::string& text) {
@@ -140,8 +152,27 @@ std::string difference(const access_policy& from, const access_policy& to) {
     else if (encode_policy({false, {x}}) != encode_policy({false, {*old}}))
       add("user " + x.name + " has a new secret");
   }
+  auto add_certificates = [&add](const access_policy& x,
+                                 const access_policy& other, const char* what) {
+    for (const auto& y : x.retired)
+      if (y.what == retired_secret::kind::certificate
+          && !is_revoked(other, y.user, y.fingerprint))
+        add("certificate " + y.fingerprint + " of user " + y.user + what);
+  };
+  add_certificates(to, from, " is revoked");
+  add_certificates(from, to, " is no longer revoked");
   if (from.enforced != to.enforced)
     add(to.enforced ? "access control is on" : "access control is off");
+  return result;
+}
+
+std::vector<std::string> former_rights(const access_policy& from,
+                                       const access_policy& to) {
+  std::vector<std::string> result;
+  for (const auto& x : from.users)
+    if (const auto* now = to.find(x.name);
+        now == nullptr || describe_user(*now) != describe_user(x))
+      result.push_back("user " + x.name + " had " + describe_user(x));
   return result;
 }
 

@@ -29,6 +29,10 @@ struct access_change {
   /// Of `replace`, which is refused unless the present policy has this hash.
   access_policy replacement{};
   uint64_t replaced_hash = 0;
+  /// Users and the serial numbers of their certificates.
+  std::vector<std::pair<std::string, std::string>> revoked_certificates{};
+  /// Forgets the revoked certificates of the user `name`.
+  bool clears_revoked_certificates = false;
 };
 
 std::string encode_policy(const access_policy& x);
@@ -42,5 +46,9 @@ std::string apply_change(access_policy& policy, const access_change& change);
 
 /// What has changed, for logs and replies. Empty if nothing has.
 std::string difference(const access_policy& from, const access_policy& to);
+
+/// The previous state of each user that was removed or has other rights now.
+std::vector<std::string> former_rights(const access_policy& from,
+                                       const access_policy& to);
 
 } // namespace covey::core

@@ -106,11 +106,34 @@ struct user {
   }
 };
 
+/// Credentials that a user had, and must not get back by accident.
+struct retired_secret {
+  /// DO NOT REORDER: these numbers travel and are stored.
+  enum class kind : uint8_t {
+    password = 0,
+    access_key = 1,
+    /// A command has ended the user's logins by certificate.
+    certificate_login = 2,
+    /// One certificate, which no longer identifies the user.
+    certificate = 3,
+  };
+
+  kind what = kind::password;
+  /// The user may have been removed.
+  std::string user;
+  /// Of a password.
+  password_hash hash{};
+  /// The SHA-256 of an access key, or the serial number of a certificate.
+  std::string fingerprint{};
+};
+
 /// Part of the epoch.
 struct access_policy {
   bool enforced = false;
   /// Sorted by name.
   std::vector<user> users;
+  /// Oldest first. `write_policy` omits them; see retired_secrets.hpp.
+  std::vector<retired_secret> retired{};
 
   /// Null if there is no such user.
   const user* find(std::string_view name) const;

@@ -19,6 +19,13 @@ std::vector<password_hash> hashes_of(const std::string& name,
            std::string(password_hash::key_bytes, '\0')}};
 }
 
+std::string salts_of(const std::vector<password_hash>& hashes) {
+  std::string result;
+  for (const auto& x : hashes)
+    result += x.salt;
+  return result;
+}
+
 login_desk::decision decided(login_outcome outcome, verified_login login = {}) {
   return {login_result{outcome, std::move(login)}, {}};
 }
@@ -47,18 +54,22 @@ login_desk::decision login_desk::begin(const attempt& x,
   if (auto i = correct_.find(x.fingerprint);
       i != correct_.end() && is_current(i->second, policy))
     return decided(login_outcome::accepted, i->second);
+  auto hashes = hashes_of(x.user, policy);
+  if (auto i = wrong_.find(wrong_key(x));
+      i != wrong_.end() && i->second.salts == salts_of(hashes))
+    return decided(login_outcome::wrong);
   if (pending_.count(x.fingerprint) != 0)
     return {};
   // Also if nothing is hashed: the client has learnt that the guess is none of
   // the remembered passwords.
-  guesses_.charge(guess_key(x), now_ms);
+  guesses_.charge_once(guess_key(x), x.fingerprint, now_ms);
   if (!hashes_.allows(x.address, now_ms))
     return decided(login_outcome::rate_limited);
   if (pending_.size() >= max_pending)
     return decided(login_outcome::busy);
   hashes_.charge(x.address, now_ms);
-  pending_.emplace(x.fingerprint, x);
-  return {std::nullopt, hashes_of(x.user, policy)};
+  pending_.emplace(x.fingerprint, check{x, salts_of(hashes), now_ms});
+  return {std::nullopt, std::move(hashes)};
 }
 
 login_result login_desk::finish(const std::string& fingerprint,
@@ -67,12 +78,14 @@ login_result login_desk::finish(const std::string& fingerprint,
   auto entry = pending_.extract(fingerprint);
   if (entry.empty())
     return {};
-  const auto& x = entry.mapped();
+  const auto& x = entry.mapped().what;
+  if (salt.empty() && wrong_.size() < max_wrong)
+    wrong_[wrong_key(x)] = entry.mapped();
   verified_login login{x.user, salt};
   // The password may have been dropped while it was hashed.
   if (!is_current(login, policy))
     return {};
-  guesses_.refund(guess_key(x));
+  guesses_.refund_once(guess_key(x), fingerprint);
   hashes_.refund(x.address);
   correct_[fingerprint] = login;
   return {login_outcome::accepted, std::move(login)};
@@ -83,6 +96,9 @@ void login_desk::expire(const access_policy& policy, uint64_t now_ms) {
   hashes_.expire(now_ms);
   for (auto i = correct_.begin(); i != correct_.end();)
     i = is_current(i->second, policy) ? std::next(i) : correct_.erase(i);
+  for (auto i = wrong_.begin(); i != wrong_.end();)
+    i = now_ms < i->second.begun_ms + wrong_lifetime_ms ? std::next(i)
+                                                        : wrong_.erase(i);
 }
 
 } // namespace covey::core

@@ -32,10 +32,16 @@ struct login_result {
 };
 
 /// Remembers the fingerprints of correct passwords, so that a client that
-/// reconnects needs no slow hash. Equal attempts share one hash.
+/// reconnects needs no slow hash. Equal attempts share one hash. Wrong
+/// passwords are remembered for a while too, so that a client that keeps
+/// retrying an old one uses up neither the hasher nor the limits of its
+/// address.
 class login_desk {
 public:
   static constexpr size_t max_pending = 32;
+  /// More than the hasher can check within `wrong_lifetime_ms`.
+  static constexpr size_t max_wrong = 10'000;
+  static constexpr uint64_t wrong_lifetime_ms = 600'000;
 
   struct attempt {
     std::string user;
@@ -64,6 +70,18 @@ public:
   void expire(const access_policy& policy, uint64_t now_ms);
 
 private:
+  /// An attempt whose password is or was hashed.
+  struct check {
+    attempt what;
+    /// Of the user's passwords at that time. The result holds only for these.
+    std::string salts;
+    uint64_t begun_ms = 0;
+  };
+
+  /// Includes the address, so that no client learns what others have tried.
+  static std::string wrong_key(const attempt& x) {
+    return x.address + ' ' + x.fingerprint;
+  }
   static std::string guess_key(const attempt& x) {
     return x.address + ' ' + x.user;
   }
@@ -74,7 +92,9 @@ private:
   login_limiter hashes_{30, 2'000};
   /// By fingerprint. At most one entry for each stored password.
   std::unordered_map<std::string, verified_login> correct_;
-  std::unordered_map<std::string, attempt> pending_;
+  std::unordered_map<std::string, check> pending_;
+  /// By `wrong_key`.
+  std::unordered_map<std::string, check> wrong_;
 };
 
 } // namespace covey::core

@@ -1,6 +1,7 @@
 #include "covey/core/cluster/access/permissions.hpp"
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 
 #include <algorithm>
 
@@ -25,7 +26,8 @@ const user* user_of(const access_policy& policy, const credentials& who) {
     return found != nullptr && found->has_password(who.login.salt) ? found
                                                                    : nullptr;
   }
-  if (who.transport.what != transport_kind::client_certificate)
+  if (who.transport.what != transport_kind::client_certificate
+      || is_revoked(policy, who.transport.name, who.transport.serial))
     return nullptr;
   const auto* found = policy.find(who.transport.name);
   return found != nullptr && found->by_certificate ? found : nullptr;
@@ -35,7 +37,8 @@ std::string unknown_user(const credentials& who) {
   if (who.login.user.empty()
       && who.transport.what == transport_kind::client_certificate)
     return "the certificate of " + printable_name(who.transport.name)
-           + " belongs to no user; log in with a password, or have an "
+           + " belongs to no user, or is revoked; log in with a password, or "
+             "have an "
              "administrator run 'covey user add NAME --certificate'";
   return "the cluster requires a login; give a user name and password";
 }

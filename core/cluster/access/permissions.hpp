@@ -24,8 +24,11 @@ struct transport_identity {
   kind what = kind::plaintext;
   /// The common name of the certificate.
   std::string name;
+  /// Of the certificate, as `canonical_serial` spells it.
+  std::string serial{};
 };
 
+/// A renewed certificate has the same identity.
 inline bool operator==(const transport_identity& x,
                        const transport_identity& y) {
   return x.what == y.what && x.name == y.name;

@@ -1,6 +1,8 @@
 #include "covey/core/cluster/changes/epoch_change.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
@@ -291,7 +293,44 @@ public:
   }
 
   std::string operator()(const access_change& x) {
-    return apply_change(next.access, x);
+    auto before = next.access;
+    auto error = apply_change(next.access, x);
+    if (has_feature(next.version, feature::retired_secrets))
+      retire_secrets(before, next.access,
+                     x.what != access_change::verb::replace);
+    return error;
+  }
+
+  std::string operator()(const change_settings& x) {
+    for (const auto& [name, value] : x.values)
+      if (value.empty())
+        next.settings.erase(name);
+      else
+        next.settings[name] = value;
+    return {};
+  }
+
+  std::string operator()(const change_set& x) {
+    if (x.base && *x.base != description_hash(next))
+      return "the cluster's keyspaces, users or settings were changed "
+             "meanwhile; run the command again";
+    std::string error;
+    for (size_t i = 0; i < x.parts.size() && error.empty(); ++i)
+      error = run(x.parts[i]);
+    return error;
+  }
+
+  /// `any` is a variant of changes.
+  template <class Variant>
+  std::string run(const Variant& any) {
+    return std::visit(
+      [this](const auto& x) {
+        if constexpr (std::is_invocable_v<changer&, decltype(x)>)
+          return (*this)(x);
+        else
+          return core::change(next, x);
+      },
+      any);
   }
 
   epoch next;
@@ -454,17 +493,6 @@ std::string why_version_forbids(const changer& made) {
   return {};
 }
 
-std::string run_change(changer& with, const epoch_change& change) {
-  return std::visit(
-    [&with](const auto& x) {
-      if constexpr (std::is_invocable_v<changer&, decltype(x)>)
-        return with(x);
-      else
-        return core::change(with.next, x);
-    },
-    change);
-}
-
 /// Returns what is wrong, or nothing.
 std::string update_places(const epoch& from, const epoch_change& change,
                           bool allows_places, changer& made) {
@@ -493,7 +521,7 @@ changed_epoch refused_change(const epoch& from, const epoch_change& change,
 
 changed_epoch draft_next(const epoch& from, const epoch_change& change) {
   changer with{from};
-  if (auto error = run_change(with, change); !error.empty())
+  if (auto error = with.run(change); !error.empty())
     return refused_change(from, change, std::move(error));
   return {std::move(with.next), {}};
 }
@@ -501,7 +529,7 @@ changed_epoch draft_next(const epoch& from, const epoch_change& change) {
 changed_epoch make_next(const epoch& from, const epoch_change& change,
                         bool allows_places) {
   changer with{from};
-  if (auto error = run_change(with, change); !error.empty())
+  if (auto error = with.run(change); !error.empty())
     return refused_change(from, change, std::move(error));
   if (auto error = update_places(from, change, allows_places, with);
       !error.empty())

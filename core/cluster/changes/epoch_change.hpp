@@ -280,6 +280,22 @@ struct raise_version {
   std::vector<uuid> checked;
 };
 
+/// Sets node settings for the whole cluster. An empty value removes one.
+struct change_settings {
+  cluster_settings values;
+};
+
+/// Makes several changes in one epoch, or none of them. A set without changes
+/// makes no epoch: the keeper only confirms the present one with a majority.
+struct change_set {
+  using part = std::variant<add_keyspace, alter_keyspace, empty_keyspace,
+                            access_change, change_settings>;
+
+  std::vector<part> parts;
+  /// The `description_hash` of the epoch for which the changes were planned.
+  std::optional<uint64_t> base{};
+};
+
 using epoch_change = std::variant<
   add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
   remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
@@ -287,7 +303,8 @@ using epoch_change = std::variant<
   name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
   replace_voter, access_change, change_members, hold_joins, start_joins,
   finish_closing, cancel_closing, begin_split, end_split, begin_merge,
-  move_partitions, set_balancing, suspend_cache_owners, raise_version>;
+  move_partitions, set_balancing, suspend_cache_owners, raise_version,
+  change_settings, change_set>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

@@ -1,5 +1,6 @@
 // What an epoch changes, in words.
 
+#include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/place_change.hpp"
@@ -218,6 +219,8 @@ std::string difference(const epoch& from, const epoch& to) {
     add(places);
   if (auto users = difference(from.access, to.access); !users.empty())
     add(users);
+  for (const auto& line : setting_changes(from.settings, to.settings))
+    add(line);
   auto recovered = !from.changes.empty()
                    && from.changes.front().kind == change_kind::recover
                    && from.id.generation == to.id.generation;

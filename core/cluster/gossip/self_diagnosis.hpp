@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/live_value.hpp"
 #include "covey/core/cluster/gossip/member_condition.hpp"
 
 #include <optional>
@@ -39,7 +40,7 @@ public:
   static constexpr uint64_t forgiveness_ms = 600'000;
 
   /// A delay below `min_delay_ms` never counts.
-  explicit self_diagnosis(uint32_t min_delay_ms)
+  explicit self_diagnosis(const live_value<uint32_t>& min_delay_ms)
     : min_delay_ms_(min_delay_ms) {}
 
   /// Call it several times a second. `peers` has the delays of the other
@@ -55,7 +56,7 @@ private:
   void update_probation(const own_symptoms& own, uint64_t now_ms);
   void update_peaks(const work_delays& now, uint64_t now_ms);
 
-  uint32_t min_delay_ms_;
+  live_value<uint32_t> min_delay_ms_;
   member_condition condition_{true};
   std::optional<uint64_t> updated_ms_;
   /// Rises while a delay counts, and falls otherwise.

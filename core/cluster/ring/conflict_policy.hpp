@@ -28,4 +28,9 @@ enum class conflict_policy : uint8_t {
 const char* to_string(conflict_policy x);
 std::optional<conflict_policy> parse_policy(std::string_view name);
 
+/// The end of an error that only a linearizable keyspace avoids.
+inline constexpr const char* conversion_advice
+  = "create one with 'covey keyspace add NAME --policy linearizable', or copy "
+    "the data with 'covey keyspace convert OLD NEW'";
+
 } // namespace covey::core

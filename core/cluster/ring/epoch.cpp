@@ -64,6 +64,8 @@ uint32_t format_of(const epoch& x) {
     uses(feature::access_keys, u.has_keys_or_table_grants());
   uses(feature::autoscaling, bool{x.scales.who});
   uses(feature::users, !x.access.empty());
+  uses(feature::retired_secrets, !x.access.retired.empty());
+  uses(feature::cluster_settings, !x.settings.empty());
   uses(feature::batches, uses_batches(x));
   uses(feature::partition_places, x.pauses_balancing);
   return format_of(newest);

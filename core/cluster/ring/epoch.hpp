@@ -263,6 +263,10 @@ uint32_t format_of(const epoch& x);
 /// Id of the keyspace called `name`: 32 bits of the hash of it, frozen.
 uint32_t keyspace_id(std::string_view name);
 
+/// Values of node settings by their full names, such as "log.level". Numbers
+/// are decimal, and no value has quotes.
+using cluster_settings = std::map<std::string, std::string>;
+
 /// Immutable once built; shared by every actor of a node.
 struct epoch {
   epoch_id id;
@@ -289,6 +293,8 @@ struct epoch {
   /// may use. It is 0 until an upgrade from 0.5.0 or earlier is finished, and
   /// in the epochs from before all founders of a new cluster had met.
   uint32_t version = 0;
+  /// They apply on each node whose own configuration does not have them.
+  cluster_settings settings{};
 
   const keyspace* find_keyspace(std::string_view name) const;
   const keyspace* find_keyspace(uint32_t id) const;

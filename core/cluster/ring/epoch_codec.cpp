@@ -3,6 +3,7 @@
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <algorithm>
@@ -23,6 +24,8 @@ constexpr uint8_t with_held_joins = 4;
 constexpr uint8_t with_paused_balancing = 8;
 /// Added to the format if the cluster version follows.
 constexpr uint8_t with_cluster_version = 16;
+/// Added to the format if settings and retired secrets follow.
+constexpr uint8_t with_settings = 32;
 constexpr uint8_t delta_format = 128;
 /// In the kind of a change: it is in the batch of the previous entry. Releases
 /// that would run the entries one by one reject it as an unknown kind.
@@ -175,6 +178,21 @@ void append(byte_writer& out, const scaling_duty& x) {
   out.bytes(order.rack);
   out.u32(order.members);
   out.u32(order.weight);
+}
+
+bool has_settings_section(const epoch& x) {
+  return !x.settings.empty() || !x.access.retired.empty();
+}
+
+void append_settings_section(byte_writer& out, const epoch& x) {
+  if (!has_settings_section(x))
+    return;
+  out.varint(x.settings.size());
+  for (const auto& [name, value] : x.settings) {
+    out.bytes(name);
+    out.bytes(value);
+  }
+  write_retired(out, x.access.retired);
 }
 
 // `mix` writes the serialization of `epoch_hash`. DO NOT CHANGE it.
@@ -391,6 +409,14 @@ bool read_all(byte_reader& in, std::vector<T>& xs) {
   return in.ok();
 }
 
+bool read_settings_section(byte_reader& in, epoch& x) {
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    std::string name{in.bytes()};
+    x.settings[name] = in.bytes();
+  }
+  return read_retired(in, x.access.retired);
+}
+
 /// Does not validate.
 std::optional<epoch> parse(std::string_view bytes) {
   if (bytes.size() > max_epoch_bytes)
@@ -398,6 +424,8 @@ std::optional<epoch> parse(std::string_view bytes) {
   byte_reader in{bytes};
   epoch result;
   int version = in.u8();
+  auto has_settings = version > with_settings;
+  version -= has_settings ? with_settings : 0;
   if (version > with_cluster_version) {
     version -= with_cluster_version;
     result.version = in.u32();
@@ -416,7 +444,8 @@ std::optional<epoch> parse(std::string_view bytes) {
   if ((version != epoch_format && !scaled) || !is_name(result.cluster)
       || !read_all(in, result.members) || !read_all(in, result.keyspaces)
       || !read_all(in, result.changes) || (scaled && !read(in, result.scales))
-      || (has_users && !read_policy(in, result.access)))
+      || (has_users && !read_policy(in, result.access))
+      || (has_settings && !read_settings_section(in, result)))
     return std::nullopt;
   while (in.ok() && in.remaining() > 0)
     result.lost.push_back(read_uuid(in));
@@ -441,7 +470,8 @@ std::string encode(const epoch& x) {
          + (x.access.empty() ? 0 : with_users)
          + (x.holds_joins ? with_held_joins : 0)
          + (x.pauses_balancing ? with_paused_balancing : 0)
-         + (x.version != 0 ? with_cluster_version : 0));
+         + (x.version != 0 ? with_cluster_version : 0)
+         + (has_settings_section(x) ? with_settings : 0));
   if (x.version != 0)
     out.u32(x.version);
   append(out, x.id);
@@ -460,6 +490,7 @@ std::string encode(const epoch& x) {
     append(out, x.scales);
   if (!x.access.empty())
     write_policy(out, x.access);
+  append_settings_section(out, x);
   // Nearly always there are none, and then nothing is written.
   for (auto& id : x.lost)
     append(out, id);
@@ -500,6 +531,7 @@ uint64_t epoch_hash(const epoch& x) {
     out.u8(2);
   if (x.version != 0)
     out.u32(x.version);
+  append_settings_section(out, x);
   return hash64(text);
 }
 

@@ -173,6 +173,15 @@ port_verdict judge_ports(const epoch& from, const epoch& to,
              ? " still serves " + old.serves
                  + ", because the node's settings or preset name it"
              : " keeps its data, but no longer serves " + old.serves));
+  for (const auto& ks : to.keyspaces) {
+    auto name = ks.serves.empty() ? "" : keyspace_of_port(before, ks.serves);
+    if (const auto* old = from.find_keyspace(name);
+        old != nullptr && !old->removed && old->serves.empty()
+        && name != ks.name)
+      result.warnings.push_back("keyspace " + name
+                                + " keeps its data, but no longer serves "
+                                + ks.serves);
+  }
   if (auto shared = shared_keyspace_warning(after);
       !shared.empty() && shared != shared_keyspace_warning(before))
     result.warnings.push_back(std::move(shared));

@@ -59,6 +59,10 @@ public:
   /// and returns whether there is room for more.
   using memory_charge = std::function<bool(size_t bytes)>;
   virtual memory_charge charge_memory() = 0;
+  /// Tells `covey top` that the running request uses this partition key, or the
+  /// whole table if `key` is empty.
+  virtual void note_access(std::string_view /*table*/,
+                           std::string_view /*key*/) {}
 
   /// Never calls `f` at once.
   virtual void after(uint64_t delay_ms, std::function<void()> f) = 0;

@@ -178,6 +178,7 @@ error_handler with_size_rejection(api_exchange& x, const table_ptr& table,
 void get_item(api_exchange& x, const table_ptr& table, const item& key,
               access_mode mode, std::function<void(std::optional<item>)> done,
               error_handler on_error) {
+  note_item(x, *table, key);
   if (!admit_request(x, *table, on_error))
     return;
   auto stored_key = item_key(table->schema, key);
@@ -198,6 +199,7 @@ void write_item(api_exchange& x, const table_ptr& table,
                 const item_write& write, uint64_t position,
                 std::function<void(write_outcome)> done,
                 error_handler on_error) {
+  note_item(x, *table, write.attributes);
   if (!admit_request(x, *table, on_error))
     return;
   auto is_full = x.quotas().lacks_room(*table, write);
@@ -217,6 +219,7 @@ void write_item(api_exchange& x, const table_ptr& table,
 void read_range(api_exchange& x, const table_ptr& table, const range_read& read,
                 std::function<void(item)> on_item,
                 std::function<void(range_page)> done) {
+  note_partition(x, *table, read.partition);
   if (!admit_request(x, *table))
     return;
   read_next_slice(x, std::make_shared<page_read>(

@@ -1,6 +1,39 @@
 #include "covey/core/dynamodb/gateway/table_calls.hpp"
 
+#include "covey/core/dynamodb/values/number.hpp"
+
 namespace covey::core::dynamodb {
+
+namespace {
+
+/// The attributes of a partition key are separated by commas.
+void append_key_text(const attribute& x, std::string& out) {
+  if (!out.empty())
+    out += ',';
+  if (x.type == attribute_type::number)
+    out += format_number(x.bytes);
+  else
+    out += x.bytes;
+}
+
+} // namespace
+
+void note_item(api_exchange& x, const table_record& table,
+               const item& attributes) {
+  std::string text;
+  for (const auto& key : table.schema.keys.partition)
+    if (const auto* value = find_attribute(attributes, key.name))
+      append_key_text(*value, text);
+  x.parts().data.note_access(table.name, text);
+}
+
+void note_partition(api_exchange& x, const table_record& table,
+                    const std::vector<attribute>& values) {
+  std::string text;
+  for (const auto& value : values)
+    append_key_text(value, text);
+  x.parts().data.note_access(table.name, text);
+}
 
 void handle_failure(api_exchange& x, const request_failure& failure,
                     const error_handler& on_error) {

@@ -18,6 +18,13 @@ void handle_failure(api_exchange& x, const request_failure& failure,
 bool admit_request(api_exchange& x, const table_record& table,
                    const error_handler& on_error = {});
 
+/// Calls `store::note_access` with the partition key among `attributes`.
+void note_item(api_exchange& x, const table_record& table,
+               const item& attributes);
+/// The same for the values of a partition key. A Scan has none.
+void note_partition(api_exchange& x, const table_record& table,
+                    const std::vector<attribute>& values);
+
 /// `done` takes the reply as a `std::string&`.
 template <class Done>
 auto with_table_reply(api_exchange& x, Done done, error_handler on_error) {

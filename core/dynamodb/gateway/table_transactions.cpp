@@ -236,6 +236,7 @@ void transact_get(api_exchange& x, const std::vector<table_key>& keys,
   std::vector<store_call> calls;
   std::vector<table_ptr> tables;
   for (const auto& [table, key] : keys) {
+    note_item(x, *table, key);
     if (!admit_request(x, *table))
       return;
     calls.push_back(
@@ -260,9 +261,11 @@ void transact_get(api_exchange& x, const std::vector<table_key>& keys,
 void transact_write(api_exchange& x, const std::vector<table_write>& writes,
                     std::string_view token,
                     std::function<void(transaction_outcome)> done) {
-  for (const auto& write : writes)
+  for (const auto& write : writes) {
+    note_item(x, *write.table, write.write.attributes);
     if (!admit_request(x, *write.table))
       return;
+  }
   std::make_shared<write_transaction>(x, writes, token, std::move(done))
     ->commit();
 }

@@ -139,13 +139,17 @@ bool update_batch::step(const update_command& command, bool seen_elsewhere) {
       return true;
     }
   }
-  if (!run(command) && !command.body->is_pipeline) {
-    roll_back(command);
-    return true;
-  }
-  if (replies_.size() < command.body->steps.size())
+  auto began_us = context_.now_us ? context_.now_us() : 0;
+  auto is_undone = !run(command) && !command.body->is_pipeline;
+  command_us_ += context_.now_us ? context_.now_us() - began_us : 0;
+  if (!is_undone && replies_.size() < command.body->steps.size())
     return false;
-  finish(command);
+  auto calls = command.body->is_pipeline ? replies_.size() : 1;
+  if (is_undone)
+    roll_back(command);
+  else
+    finish(command);
+  results_.back().execution_ns = std::exchange(command_us_, 0) * 1000 / calls;
   return true;
 }
 

@@ -18,6 +18,8 @@ struct update_context {
   uint64_t expired_ms = 0;
   /// When the keyspace was last flushed.
   uint64_t emptied_us = 0;
+  /// Monotonic. Empty: commands are not timed.
+  std::function<uint64_t()> now_us{};
 };
 
 /// Executes one step at a time, so that the caller can serve other work during
@@ -91,6 +93,7 @@ private:
   // The command in progress.
   std::vector<reply> replies_;
   size_t command_bytes_ = 0;
+  uint64_t command_us_ = 0;
   /// The state before its first change.
   std::optional<value_state> before_command_;
 };

@@ -80,6 +80,8 @@ struct update_result {
   std::string reply;
   /// The record after the round: for reads, and for the last command.
   std::shared_ptr<const std::string> record;
+  /// How long the command has run, or each step of a pipeline on average.
+  uint64_t execution_ns = 0;
 };
 
 } // namespace covey::core

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/live_value.hpp"
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +17,7 @@ struct work_limits {
   std::function<uint64_t()> cpu_us;
   /// An operation that needs more CPU time is *long*.
   uint64_t slice_us = 20'000;
-  uint64_t operation_us = 5'000'000;
+  live_value<uint64_t> operation_us = 5'000'000;
   /// An operation that holds more data is *large*, and also counts as long.
   size_t small_bytes = 8 << 20;
   /// The clock is read once in this many units. A row or 4 KB is one unit.

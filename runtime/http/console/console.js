@@ -4,6 +4,7 @@
 const period_ms = 5000;
 const fetch_timeout_ms = 9000;
 const max_partition_rows = 100;
+const max_top_rows = 5;
 const severities = ["notice", "warning", "critical"];
 const partition_styles = {"without a leader": "critical", degraded: "warning", unknown: "unknown", reconfiguring: "notice", healthy: "good"};
 
@@ -129,7 +130,7 @@ function show_header({overview: cluster, viewer}) {
     return names.length ? [`${words} ${names.slice(0, 12).join(", ")}${names.length > 12 ? ` and ${names.length - 12} more` : ""}.`] : [];
   });
   at("gaps").hidden = !gaps.length;
-  at("gaps").textContent = gaps.join(" ") + " Hot keys, slow commands and events cover only the other nodes.";
+  at("gaps").textContent = gaps.join(" ") + " Charts, rankings, slow commands and events cover only the other nodes.";
 }
 
 // Overview.
@@ -231,28 +232,90 @@ function usage_columns(keys_heading) {
     ["Rate quota", x => quota_use(x.usage.requests_per_second, x.quota.max_rate, n => count(n) + "/s")]];
 }
 
-function show_keyspaces(cluster) {
-  fill("keyspaces", [["Keyspace", name_with_state], ["Policy", x => x.policy], ["Replicas", x => x.replication], ...usage_columns("Keys")],
-    [...cluster.keyspaces].sort(largest_first), "No keyspaces.");
+// Such as "db1 to db4, db6".
+function database_ranges(names) {
+  const numbers = new Set(names.map(x => +x.slice(2)));
+  return [...numbers].filter(n => !numbers.has(n - 1)).sort((x, y) => x - y).map(first => {
+    let last = first;
+    while (numbers.has(last + 1)) ++last;
+    return `db${first}` + (last > first ? ` to db${last}` : "");
+  }).join(", ");
 }
 
-function show_tables(cluster) {
+function show_keyspaces(cluster) {
+  fill("keyspaces", [["Keyspace", name_with_state], ["Policy", x => x.policy], ["Replicas", x => x.replication], ...usage_columns("Keys")],
+    cluster.keyspaces.filter(x => !cluster.idle_databases.includes(x.name)).sort(largest_first), "No other keyspaces.");
+  at("idle-databases").hidden = !cluster.idle_databases.length;
+  at("idle-databases").textContent = `${cluster.idle_databases.length} unused Redis databases: ${database_ranges(cluster.idle_databases)}.`;
+}
+
+function show_tables(cluster, top) {
   const max_rows = 20;
   const is_limited = x => x.usage.over_quota || x.usage.throttled;
+  // The last minute also finds a table whose requests are few but slow, or come in bursts.
+  const execution_us = x => top.tables.find(row => row.table === x.name && row.keyspace === x.keyspace)?.execution_us ?? 0;
+  const busiest_first = (x, y) => execution_us(y) - execution_us(x) || y.usage.requests_per_second - x.usage.requests_per_second;
   const all = cluster.keyspaces.flatMap(({name, tables = []}) => tables.map(x => ({...x, keyspace: name})));
   const shown = all.filter(x => passes("table-filter", [x.name, x.keyspace]))
-    .sort((x, y) => is_limited(y) - is_limited(x) || largest_first(x, y)).slice(0, max_rows);
+    .sort((x, y) => is_limited(y) - is_limited(x) || busiest_first(x, y) || largest_first(x, y)).slice(0, max_rows);
   fill("tables", [["Table", name_with_state], ["Keyspace", x => short_name(x.keyspace)], ...usage_columns("Items")], shown, "No table matches.");
-  at("table-count").textContent = `${shown.length} of ${plural(all.length, "table")}. Sizes include indexes and streams.`;
+  at("table-count").textContent = `${shown.length} of ${plural(all.length, "table")}, the busiest first. Sizes include indexes and streams.`;
   at("table-count").parentElement.hidden = !all.length;
 }
 
-function show_overview({overview: cluster}) {
+function show_last_hour(cluster) {
+  const {period_ms: step_ms, rows} = cluster.last_hour;
+  const periods = rows.map(([end_ms, requests, errors, execution_us, waiting_us, p99_us]) =>
+    ({end_ms, requests, errors, execution_us, waiting_us, p99_us}));
+  const points = value_of => periods.map(x => ({age_min: (cluster.date_ms - x.end_ms) / 60000, value: value_of(x)}));
+  const rate = name => points(x => x[name] * 1000 / step_ms);
+  const mean_ms = name => points(x => x.requests ? x[name] / x.requests / 1000 : null);
+  // A young cluster gets a shorter axis.
+  const minutes = [5, 15, 30].find(x => periods.length * step_ms < x * 60000) ?? 60;
+  at("hour-charts").replaceChildren(
+    chart("Requests", "requests/s", {all: rate("requests")}, 1, minutes),
+    chart("Latency", "milliseconds", {execution: mean_ms("execution_us"), waiting: mean_ms("waiting_us"),
+      p99: points(x => x.p99_us ? x.p99_us / 1000 : null)}, 0.1, minutes),
+    chart("Errors", "errors/s", {all: rate("errors")}, 0.1, minutes));
+}
+
+// As `covey top`.
+function show_top(top) {
+  const order = at("top-order").value;
+  const groups = [
+    ["users", "User", x => x.user || "(none)", () => []],
+    ["clients", "Client", x => x.name || x.client, x => [x.name && x.client, x.user, x.protocol]],
+    ["commands", "Command", x => x.command, x => [x.protocol]],
+    ["scripts", "Script", x => x.sha, x => [x.keyspace]],
+    ["tables", "Table or keyspace", x => x.table || x.keyspace, x => [x.table && x.keyspace]],
+    ["keys", "Key", x => x.key, x => [x.table, x.keyspace]]];
+  const time = name => x => titled(`${micros(x[name] / Math.max(1, x.requests))} per request`, span("", micros(x[name])));
+  for (const [name, heading, subject_of, details_of] of groups) {
+    const subject = x => {
+      const details = details_of(x).filter(Boolean).join(" · ");
+      return titled(`${subject_of(x)} ${details}`, span("", argument(subject_of(x)), span("soft", details)));
+    };
+    fill("top-" + name, [
+      [heading, subject, "subject"],
+      ["Requests", x => count(x.requests), "number"],
+      ["Errors", x => span(x.errors ? "warning" : "soft", count(x.errors)), "number"],
+      ["Execution", time("execution_us"), "number"],
+      ["Waiting", time("waiting_us"), "number"],
+    ], [...top[name]].sort((x, y) => y[order] - x[order] || y.requests - x.requests).slice(0, max_top_rows), `No ${name}.`);
+  }
+  at("top-note").textContent = `Sums over the last ${top.window_s} s, estimated from samples. Waiting is for other requests, the network and the disks.`
+    + (top.older_members.length ? ` The clients of ${top.older_members.join(", ")} are missing until the upgrade.` : "")
+    + (top.redacted ? " You see only the keys and scripts that you may read." : "");
+}
+
+function show_overview({overview: cluster, viewer}) {
   show_tiles(cluster);
   show_findings(cluster);
   show_changes(cluster);
+  show_last_hour(cluster);
+  show_top(viewer.top);
   show_keyspaces(cluster);
-  show_tables(cluster);
+  show_tables(cluster, viewer.top);
   const chip = m => {
     const {text, style} = member_state(m);
     return titled(m.address, span("dot " + style, text === "up" ? m.name : `${m.name}: ${text}`));
@@ -324,13 +387,18 @@ function partition_map(cluster, keyspace) {
 }
 
 function show_partitions({overview: cluster}) {
-  at("partition-maps").replaceChildren(...cluster.partitions.map(x => partition_map(cluster, x)));
+  const is_idle = x => cluster.idle_databases.includes(x.keyspace);
+  const idle = {keyspace: `Unused Redis databases: ${database_ranges(cluster.idle_databases)}`,
+    rows: cluster.partitions.filter(is_idle).flatMap(x => x.rows)};
+  at("partition-maps").replaceChildren(...[...cluster.partitions.filter(x => !is_idle(x)), ...idle.rows.length ? [idle] : []]
+    .map(x => partition_map(cluster, x)));
   at("partition-count").parentElement.hidden = !cluster.partitions.length;
   if (!cluster.partitions.length)
     at("partition-maps").append(span("soft", "The cluster has none. Only linearizable keyspaces have partitions and leaders."));
   const order = Object.keys(partition_styles);
   const found = all_partitions(cluster).filter(x => passes("partition-filter", [x.keyspace, x.id, x.state, x.leader]))
-    .sort((x, y) => order.indexOf(x.state) - order.indexOf(y.state) || !x.problem - !y.problem || y.cost_us - x.cost_us);
+    .sort((x, y) => order.indexOf(x.state) - order.indexOf(y.state) || is_idle(x) - is_idle(y) || !x.problem - !y.problem
+      || y.cost_us - x.cost_us);
   const from_leader = value_of => x => x.leader && x.state !== "unknown" ? value_of(x) : null;
   fill("partition-list", [
     ["Keyspace", x => short_name(x.keyspace)],
@@ -359,11 +427,11 @@ function show_traffic({overview: cluster, viewer}) {
     ["Share", x => span("", percent(x.permille), meter(x.permille / 1000, "notice"))],
     ["Hot on", x => member_list(x.members)],
   ], viewer.hot_keys, "No hot keys.");
-  at("hot-keys-note").textContent = "A key's share is of one node's recent requests, on the node where it is highest."
+  at("hot-keys-note").textContent = "A key's share is of one node's requests in the last minute, on the node where it is highest."
     + (viewer.reads_all ? "" : " You see keys and arguments only of the keyspaces that you may read.");
   fill("slow-commands", [
     ["When", x => time_ago(cluster, x.date_ms)],
-    ["Duration", x => micros(x.duration_us), "number"],
+    ["Execution", x => micros(x.duration_us), "number"],
     ["Command", x => span("", ...x.line.map(argument), x.redacted ? span("soft", "(redacted)") : ""), "wide"],
     ["Keyspace", x => short_name(x.keyspace)],
     ["Node", x => x.member],
@@ -395,8 +463,8 @@ function axis_ticks(peak, min_step) {
 }
 
 // `series` maps names to points {age_min, value}. A null value leaves a gap.
-function chart(title, unit, series, min_step = 1) {
-  const left = 58, right = 425, top = 8, bottom = 108, minutes = 10;
+function chart(title, unit, series, min_step = 1, minutes = 10) {
+  const left = 58, right = 425, top = 8, bottom = 108;
   const peak = Math.max(0, ...Object.values(series).flat().map(p => p.value));
   const ticks = axis_ticks(peak, min_step);
   const x = age_min => right - age_min / minutes * (right - left);
@@ -406,7 +474,7 @@ function chart(title, unit, series, min_step = 1) {
   for (const tick of ticks)
     svg.append(shape("line", {x1: left, x2: right, y1: y(tick), y2: y(tick)}),
       shape("text", {x: left - 6, y: y(tick) + 4, class: "end"}, label(tick)));
-  for (let age = 0; age <= minutes; age += 2)
+  for (let age = 0; age <= minutes; age += minutes / 5)
     svg.append(shape("line", {x1: x(age), x2: x(age), y1: top, y2: bottom + 4}),
       shape("text", {x: x(age), y: bottom + 16}, age || "now"));
   svg.append(shape("text", {x: (left + right) / 2, y: bottom + 31}, "minutes ago"),
@@ -416,9 +484,9 @@ function chart(title, unit, series, min_step = 1) {
     const points = all_points.filter(p => p.age_min <= minutes);
     const d = points.map((p, n) => p.value === null ? "" :
       `${n && points[n - 1].value !== null ? "L" : "M"}${x(p.age_min)},${y(p.value)}h0`).join("");
-    svg.append(shape("path", {d, class: "ab"[i]}));
+    svg.append(shape("path", {d, class: "abc"[i]}));
     const last = points.at(-1)?.value ?? null;
-    caption.append(span("ab"[i], `${name}: ${last === null ? "no data" : label(last)}`));
+    caption.append(span("abc"[i], `${name}: ${last === null ? "no data" : label(last)}`));
   });
   return element("figure", "", caption, svg);
 }

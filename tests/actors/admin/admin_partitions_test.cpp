@@ -150,7 +150,7 @@ CAF_TEST(the status has the cost and size and locks of a replica) {
   size.bytes = 2;
   node->cluster.meters.of(replica.keyspace).local.lock()->partitions = {size};
   core::liveness_view liveness;
-  auto status = status_report({*node, *view, liveness}, {}, {}, 0);
+  auto status = status_report({*node, *view, liveness}, {}, 0);
   CAF_REQUIRE_EQUAL(status.partitions_size(), 1);
   CAF_CHECK_EQUAL(
     status.partitions(0).ShortDebugString(),

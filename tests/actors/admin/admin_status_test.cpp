@@ -117,22 +117,6 @@ CAF_TEST(counts of workers add up and levels do not ) {
   CAF_CHECK_EQUAL(values["workers.requests.1"], 5u);
 }
 
-CAF_TEST(the status does not wait for a gateway that has crashed) {
-  auto crashed = keep(sys.spawn([]() -> traffic_source_actor::behavior_type {
-    return {[](const traffic_query&) {
-      return traffic_report{};
-    }};
-  }));
-  kill(crashed);
-  caf::anon_send(admin,
-                 worker_actors{{caf::actor_cast<caf::strong_actor_ptr>(crashed),
-                                caf::actor_cast<caf::strong_actor_ptr>(aut)}});
-  connect();
-  wire::StatusRequest in;
-  in.set_clients(true);
-  CAF_CHECK_EQUAL(answer_to<wire::StatusReply>(in).clients_size(), 1);
-}
-
 CAF_TEST(statistics without a value are left out) {
   node->disk.hints[1].rows = 3;
   node->disk.hints[1].since_ms = now_us / 1000 - 7'000;

@@ -22,7 +22,6 @@ struct fake_gate : request_gate {
   void finish(const request_reservation&, client_answer&, uint64_t) override {
     --reserved;
   }
-  void note_key(uint32_t, std::string_view) override {}
 
   errc refusal = errc::none;
   std::vector<client_op> sent;
@@ -51,7 +50,8 @@ struct fixture {
   }
 
   std::shared_ptr<fake_gate> gate = std::make_shared<fake_gate>();
-  std::optional<request_board> board{gate};
+  request_traces traces;
+  std::optional<request_board> board{std::in_place, gate, traces};
   std::vector<client_answer> responses;
 };
 

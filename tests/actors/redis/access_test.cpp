@@ -146,10 +146,13 @@ CAF_TEST(failed logins with the users file are logged and limited) {
   host.set_policy({});
   host.set_file_users({"app", "other"});
   session = connect();
-  for (auto i = 0; i < 10; ++i)
-    CAF_CHECK_EQUAL(code("AUTH app guess"), "-WRONGPASS");
+  for (auto i = 0; i < 20; ++i)
+    CAF_CHECK_EQUAL(code("AUTH app old"), "-WRONGPASS");
+  CAF_CHECK_EQUAL(code("AUTH app secret"), "+OK");
+  for (auto i = 0; i < 9; ++i)
+    CAF_CHECK_EQUAL(code("AUTH app guess" + std::to_string(i)), "-WRONGPASS");
   CAF_CHECK(shows("AUTH app secret", "-ERR too many failed logins"));
-  CAF_CHECK_EQUAL(host.failed_logins, 11U);
+  CAF_CHECK_EQUAL(host.failed_logins, 30U);
   CAF_CHECK_EQUAL(host.log.back().find("access: failed login of user app"), 0U);
   CAF_CHECK_EQUAL(code("AUTH other secret"), "+OK");
   host.clock_us += 5'000'000;

@@ -23,9 +23,7 @@ struct shared_fixture : test::session_fixture {
     epoch.keyspaces[0].policy = core::conflict_policy::linearizable;
     epoch.keyspaces[0].instance = 1;
     host.set_epoch(epoch);
-    host.calls().to_leaders.share([this](uint32_t, std::string_view key) {
-      counted_keys += key;
-    });
+    host.calls().to_leaders.share();
   }
 
   /// Sends each text on a connection of its own, all in one turn.
@@ -73,7 +71,6 @@ struct shared_fixture : test::session_fixture {
 
   core::epoch epoch = core::test::make_epoch();
   std::vector<std::shared_ptr<redis::redis_session>> sessions;
-  std::string counted_keys;
 };
 
 CAF_TEST_FIXTURE_SCOPE(shared_tests, shared_fixture)
@@ -81,7 +78,6 @@ CAF_TEST_FIXTURE_SCOPE(shared_tests, shared_fixture)
 CAF_TEST(connections share a request and get their own replies) {
   send_each({"GET a", "GET b\r\nGET c", "GET d"});
   CAF_CHECK_EQUAL(requests(), lines{"abcd"});
-  CAF_CHECK_EQUAL(counted_keys, "bd");
   sessions[0].reset();
   reply_with({"1", "2", "3", "4"});
   CAF_CHECK_EQUAL(outputs(), (lines{"", "+2+3", "+4"}));
@@ -198,9 +194,9 @@ CAF_TEST(GET returns what SET has stored whatever it looks like) {
 
 CAF_TEST(the slow log has the arguments as the client has sent them) {
   auto& log = host.monitor().slow_commands;
+  log.threshold_us = 0;
   auto logged = [&](const std::string& line) {
     send(line);
-    host.clock_us += static_cast<uint64_t>(log.threshold_us);
     replies();
     return core::slow_log::line_of(log.entries().front());
   };

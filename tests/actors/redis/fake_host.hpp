@@ -55,6 +55,7 @@ public:
     auto next = std::move(pending.at(index));
     pending.erase(pending.begin() + static_cast<ptrdiff_t>(index));
     auto answer = execute(next.op);
+    answer.execution.usual_ns = execution_ns;
     next.done(answer);
   }
   void respond_to_all() {
@@ -103,6 +104,9 @@ public:
   }
   void ask(client_op&& op, answer_to done) override {
     pending.push_back({std::move(op), std::move(done)});
+  }
+  request_meter& meter() override {
+    return accounts.of_worker(0);
   }
   redis::command_slots& slots() override {
     return slots_;
@@ -189,6 +193,9 @@ public:
   size_t failed_logins = 0;
   size_t refusals = 0;
   uint64_t clock_us = 0;
+  /// What each response reports.
+  uint32_t execution_ns = 0;
+  request_accounts accounts{1};
   uint64_t last_client = 0;
   bool is_fan_out_busy = false;
   bool is_cut_off = false;

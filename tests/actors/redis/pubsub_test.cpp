@@ -129,12 +129,17 @@ CAF_TEST(INFO does not wait for a long scan and then gives it up) {
   CAF_CHECK(host.pending.empty() && !session->output().empty());
 }
 
-CAF_TEST(the slow log has the time until the reply) {
-  send("GET a");
-  host.clock_us += 20'000;
+CAF_TEST(the slow log has the execution time without the waiting) {
+  host.execution_ns = 20'000'000;
+  send("INCR a");
+  host.clock_us += 50'000;
   replies();
-  CAF_CHECK_EQUAL(run("GET b", "SLOWLOG GET"),
-                  "$-1 *1 *6 :0 :5 :20000 *2 $3 GET $1 a $0  $0 ");
+  host.execution_ns = 5'000;
+  send("INCR b");
+  host.clock_us += 50'000;
+  replies();
+  CAF_CHECK_EQUAL(run("GET c", "SLOWLOG GET"),
+                  "$-1 *1 *6 :0 :5 :20000 *2 $4 INCR $1 a $0  $0 ");
 }
 
 CAF_TEST(internal commands are unknown to clients and scripts) {

@@ -165,7 +165,7 @@ class PointsTest(ArchiveCase):
         self.assertTrue(self.exported(standby) == data)
         self.assertEqual(self.exported(standby, "lww"), self.exported(primary, "lww"))
         self.assertEqual(self.redis(standby).run(["SET", "a", 1]), "+OK")
-        self.assertEqual(standby.covey("describe").out, primary.covey("describe").out)
+        self.assertEqual(*(x.covey("describe", "--all").out for x in (standby, primary)))
         self.fetch(standby, "/health/serving")
         self.refused(standby.covey("restore", self.location, "--follow"), 5, "is not empty")
         listed = json.loads(self.done(primary.covey("verify", self.location, "--json")))

@@ -83,7 +83,7 @@ class ToolsTest(ArchiveCase, PresetCase):
         add_user(standby, "departed", b"former password")
         self.done(primary.covey("user", "add", "admin", "--certificate", "--role", "admin"))
         self.done(primary.covey("user", "enable"))
-        described = self.done(primary.covey("describe")).decode()
+        described = self.done(primary.covey("describe", "--all")).decode()
         (self.directory / "key").write_text("k" * 32)
         key = "--secrets-key-file", self.directory / "key"
         archiver = self.start_archiver(primary, *key)

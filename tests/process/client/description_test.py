@@ -63,7 +63,11 @@ class DescriptionTest(PresetCase):
         planned = json.loads(self.done(self.cluster.apply(changed, "--dry-run", "--json")))
         self.assertEqual(
             planned["changes"],
-            ["keyspace shop changes max-mb 500 -> 600", "user shop.eu has a new password"],
+            [
+                "keyspace shop changes max-mb 500 -> 600",
+                "user shop.eu has a new password",
+                "a password of user shop.eu is revoked",
+            ],
         )
         self.assertEqual((self.describe(), self.log_in(password)), (described, "+OK"))
         self.done(self.cluster.apply(changed))

@@ -93,7 +93,7 @@ class AuditTest(PresetCase):
         node.signal(signal.SIGHUP)
         wait_until(lambda: "reopened the audit" in node.log_text(), WAIT_SECONDS, "SIGHUP")
         self.connect_redis().run(["GET", "a"])
-        self.assertIn("NOAUTH", self.file.read_text())
+        wait_until(lambda: "NOAUTH" in self.file.read_text(), WAIT_SECONDS, "the refusal")
 
 
 if __name__ == "__main__":

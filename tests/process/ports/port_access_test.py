@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import http.client
+import itertools
 import signal
 import ssl
 import unittest
@@ -174,8 +175,10 @@ class PortAccessTest(RedisCase):
         self.assertEqual(self.cluster.statistic("n1", "access.denied_requests"), 8)
 
     def check_http_login_limit(self) -> None:
+        guesses = itertools.count()
+
         def attempt() -> int:
-            return self.http_status("/metrics", "stranger:wrong")
+            return self.http_status("/metrics", f"stranger:wrong{next(guesses)}")
 
         self.assertEqual({attempt() for _ in range(10)}, {401})
         # One more attempt is allowed every five seconds.

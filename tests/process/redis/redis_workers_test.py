@@ -231,7 +231,7 @@ class AdmissionTest(WorkersCase):
         self.cluster["n1"].process.send_signal(signal.SIGHUP)
         self.assertEqual({x.replies.read() for x in revoked}, {b""})
         self.assert_all_reply(kept, "AUTH carol secret", "+OK")
-        replies = [x.run(["AUTH", "alice", "wrong"]) for x in kept * 3]
+        replies = [x.run(["AUTH", "alice", f"wrong{i}"]) for i, x in enumerate(kept * 3)]
         # Ten at once, and then one every five seconds.
         self.assertIn(sum(x.startswith("-WRONGPASS") for x in replies), range(10, 14))
 

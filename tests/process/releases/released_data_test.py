@@ -92,7 +92,7 @@ class ReleasedDataTest(ReleaseCase):
     def probe_options(self) -> list[str]:
         """The tagged keyspace options that differ from their defaults."""
         option = '^(?:eviction|stale-reads|table-max-mb) = "(?!auto|noeviction).+"$'
-        description = self.covey("default", "describe").decode()
+        description = self.covey("default", "describe", "--all").decode()
         return sorted(set(re.findall(option, description, re.MULTILINE)))
 
     def probe_archive(self) -> str:

@@ -160,6 +160,22 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="CoveyPortFails",instance="missing"}', value: 1}]
 
+  - name: dropped log lines and a certificate for another address are reported
+    interval: 1m
+    input_series:
+      - {series: 'covey_log_dropped_lines_total{instance="log"}', values: 0 0 7x4}
+      - {series: 'covey_log_dropped_audit_lines_total{instance="audit"}', values: 0 0 7x4}
+      - {series: 'covey_log_dropped_lines_total{instance="long-ago"}', values: 7x6}
+      - {series: 'covey_security_certificate_mismatch{instance="moved"}', values: 1x6}
+      - {series: 'covey_security_certificate_mismatch{instance="renewed"}', values: 1x3 0x2}
+    promql_expr_test:
+      - expr: *firing_nodes
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="CoveyLogDropsLines",instance="log"}', value: 1}
+          - {labels: '{alertname="CoveyLogDropsLines",instance="audit"}', value: 1}
+          - {labels: '{alertname="CoveyCertificateMismatch",instance="moved"}', value: 1}
+
   - name: a sick node is reported with the cause until it recovers
     interval: 1m
     input_series:

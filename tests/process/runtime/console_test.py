@@ -96,8 +96,7 @@ class ConsoleTest(ProcessTest):
             client.set(key, "value")
             client.config_set("slowlog-log-slower-than", 0)
             pipeline = client.pipeline(transaction=False)
-            # A node reports no hot key until it has sampled enough requests.
-            for _ in range(4000):
+            for _ in range(1000):
                 pipeline.get(key)
             pipeline.execute()
 
@@ -148,6 +147,9 @@ class ConsoleTest(ProcessTest):
         self.wait_for("traffic", "#hot-keys tr", SHOWN_KEY, "shop", "n2")
         self.wait_for("traffic", "#slow-commands tr", SHOWN_KEY, MARKUP_NAME, "n2")
         self.wait_for("traffic", "#slow-commands tr", PRIVATE_KEY, "n3")
+        self.wait_for("overview", "#top-keys tr", SHOWN_KEY, "shop")
+        self.wait_for("overview", "#top-clients tr", MARKUP_NAME, "root", "redis")
+        self.wait_for("overview", "#hour-charts figure", "Latency", "execution", "waiting")
         self.wait_for("events", "#warnings tr", "failed login", MARKUP_NAME, "n2")
         injected = "document.querySelectorAll('main img, main script').length"
         self.assertEqual(self.browser.evaluate(injected), 0)
@@ -156,7 +158,11 @@ class ConsoleTest(ProcessTest):
         self.assertEqual(hosts, {self.host("n1")})
 
     def check_what_a_monitor_sees(self) -> None:
+        # Keys are hot only for a minute.
+        self.make_traffic("n2", SHOP, MARKUP_KEY)
+        self.make_traffic("n3", JOBS, PRIVATE_KEY)
         self.open("n1", "viewer")
+        self.wait_for("overview", "#top-note", "only the keys and scripts that you may read")
         self.wait_for("traffic", "#hot-keys tr", SHOWN_KEY)
         self.wait_for("traffic", "#slow-commands tr", "GET", "(redacted)", "jobs")
         self.wait_for("events", "#warnings", "need the role admin")
@@ -180,6 +186,7 @@ class ConsoleTest(ProcessTest):
         self.wait_for("overview", "#gaps", "No response from n3")
         self.wait_for("overview", ".tile", "Last backup", "2 keys")
         self.wait_for("events", "#event-list tr", "n3 is down", "n1, n2")
+        self.make_traffic("n2", SHOP, MARKUP_KEY)
         self.wait_for("traffic", "#hot-keys tr", SHOWN_KEY)
 
     def check_backup_survives_restart(self) -> None:

@@ -21,6 +21,7 @@ BATCH = 50
 class WorkerMonitoringTest(HttpTest):
     cluster: Cluster
     connections: list[socket.socket]
+    hot_keys: list[Any]
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -38,6 +39,15 @@ class WorkerMonitoringTest(HttpTest):
             cls.connections.append(connection)
             cls.send(connection, [f"SET key-{i}-{n} v" for n in range(KEYS)], b"+OK\r\n")
             cls.send(connection, [f"GET hot-{i}"] * (i + 1) * READS, b"$-1\r\n")
+
+        # Keys are hot only for a minute, which the other tests may outlast.
+        def has_hot_keys() -> bool:
+            plan = json.loads(cls.cluster.covey("autoscale", "plan", "--json").out)
+            cls.hot_keys = plan["hot_keys"]
+            shares = [x["share"] * (PUTS + GETS) / READS for x in cls.hot_keys]
+            return [round(x) for x in shares] == [3, 2, 1]
+
+        wait_until(has_hot_keys, PATIENCE, "the node has summed the samples")
 
     @staticmethod
     def send(connection: socket.socket, commands: list[str], reply: bytes) -> None:
@@ -111,10 +121,7 @@ class WorkerMonitoringTest(HttpTest):
         wait_until(hot_worker, PATIENCE, "the plan names a hot worker")
 
     def test_hot_keys_are_shares_of_the_requests_of_all_workers(self) -> None:
-        hot = self.json("autoscale", "plan")["hot_keys"]
-        self.assertEqual([x["key"] for x in hot], ["hot-2", "hot-1", "hot-0"])
-        for key, reads in zip(hot, (3 * READS, 2 * READS, READS)):
-            self.assertAlmostEqual(key["share"], reads / (PUTS + GETS), delta=0.01)
+        self.assertEqual([x["key"] for x in self.hot_keys], ["hot-2", "hot-1", "hot-0"])
 
     def test_the_clients_of_all_workers_are_listed_once(self) -> None:
         clients = self.json("clients")["clients"]

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Applies the chart's descriptions: the first users while access control is off, and then the
-# value `description`.
+# value `description`. Arguments are options for applying the latter.
 set -eu
 first_users=/etc/covey/scripts/first-users.conf
 description=/etc/covey/description/cluster.conf
@@ -19,4 +19,4 @@ if [ -e "$first_users" ]; then
     covey apply "$first_users"
   fi
 fi
-[ ! -e "$description" ] || covey apply "$description"
+[ ! -e "$description" ] || covey apply "$description" "$@"

@@ -16,14 +16,21 @@
 {{- if .passwordKey }}
 {{- $passwords = append $passwords (dict "key" .passwordKey "path" (print "user-" .name)) }}
 {{- end }}
-{{- end -}}
+{{- end }}
+{{- /* A rollback runs the job of the old revision, whose permission to delete data must not count again. */}}
+{{- $jobs := dict "apply" "post-install,post-upgrade,post-rollback" }}
+{{- if .Values.deleteData }}
+{{- $jobs = dict "apply" "post-install,post-upgrade" "undo" "post-rollback" }}
+{{- end }}
+{{- range $job, $hooks := $jobs }}
+{{- with $ }}
 # Runs `covey apply` with the nodes' certificate, which has all rights.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-apply
+  name: {{ $name }}-{{ $job }}
   annotations:
-    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook: {{ $hooks }}
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   activeDeadlineSeconds: 1800
@@ -39,7 +46,7 @@ spec:
       containers:
         - name: apply
           {{- include "covey.container" . | nindent 10 }}
-          command: [sh, /etc/covey/scripts/apply.sh]
+          command: [sh, /etc/covey/scripts/apply.sh{{ if and .Values.deleteData (eq $job "apply") }}, --delete-data{{ end }}]
           env:
             # Not the clients' Service: it has no endpoints while a port lacks its keyspace.
             - {name: COVEY_NODES, value: "{{ $name }}:7101"}
@@ -83,6 +90,8 @@ spec:
             items: {{ toJson . }}
         {{- end }}
 ---
+{{- end }}
+{{- end }}
 {{ include "covey.script" (list . "apply") }}
   {{- with .Values.description }}
   cluster.conf: {{ toJson . }}

@@ -304,6 +304,41 @@ CAF_TEST(after ten failures even the correct password must wait) {
   CAF_CHECK(log_in("right", 'a') == login_outcome::accepted);
 }
 
+CAF_TEST(clients that repeat old passwords lock out nobody) {
+  for (int i = 0; i < 1000; ++i, now_ms += 200) {
+    for (const auto* name : {"shop", "a", "b", "c", "d"})
+      CAF_CHECK(log_in("old", 0, "10.0.0.1", name) == login_outcome::wrong);
+    desk.expire(now.access, now_ms);
+  }
+  CAF_CHECK_EQUAL(hashes, 5);
+  CAF_CHECK(log_in("right", 'a') == login_outcome::accepted);
+  // Another address cannot tell that the password was tried.
+  log_in("old", 0, "10.0.0.2");
+  CAF_CHECK_EQUAL(hashes, 7);
+}
+
+CAF_TEST(a password that was wrong works as soon as the user has it) {
+  CAF_CHECK(log_in("early", 0) == login_outcome::wrong);
+  auto x = change_of(verb::alter, "shop");
+  x.password = hash_with('b');
+  CAF_REQUIRE_EQUAL(decide(x), "");
+  CAF_CHECK(log_in("early", 'b') == login_outcome::accepted);
+}
+
+CAF_TEST(a repeated guess is charged once and refunded once) {
+  login_limiter limiter{2, 1'000};
+  for (int i = 0; i < 5; ++i)
+    limiter.charge_once("key", "old", now_ms);
+  CAF_CHECK(limiter.allows("key", now_ms));
+  limiter.charge_once("key", "right", now_ms);
+  CAF_CHECK(!limiter.allows("key", now_ms));
+  for (int i = 0; i < 5; ++i)
+    limiter.refund_once("key", "right");
+  CAF_CHECK(limiter.allows("key", now_ms));
+  limiter.charge_once("key", "other", now_ms);
+  CAF_CHECK(!limiter.allows("key", now_ms));
+}
+
 CAF_TEST(one address cannot keep the hasher busy with ever new names) {
   CAF_CHECK(log_in("right", 'a') == login_outcome::accepted);
   for (int i = 0; i < 1000; ++i)

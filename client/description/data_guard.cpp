@@ -1,0 +1,97 @@
+#include "covey/client/description/data_guard.hpp"
+
+#include "covey/scanner.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace covey::client {
+
+namespace {
+
+/// Reads up to `bytes` of keys and values, because the sizes in the status lag.
+bool scan_finds(uint64_t bytes, const std::string& keyspace,
+                const common_arguments& opts, client& kv, errc& error) {
+  scan_options what;
+  what.request = opts.request;
+  what.request.keyspace = keyspace;
+  what.collections = large_collections::truncated;
+  scanner pages{kv, what};
+  uint64_t seen = 0;
+  for (scan_page page; seen <= bytes && pages.next(page);) {
+    error = page.code;
+    if (!page.ok())
+      return true;
+    for (const auto& entry : page.entries) {
+      seen += entry.key.size();
+      for (const auto& value : entry.values)
+        seen += value.size();
+    }
+  }
+  return seen > bytes;
+}
+
+/// A cache cannot be scanned, so its last seconds of writes may be missed.
+bool has_cached_items(const std::string& keyspace, const common_arguments& opts,
+                      client& kv, errc& error) {
+  auto status = kv.describe(opts.request);
+  error = static_cast<errc>(status.code());
+  for (const auto& x : status.keyspaces())
+    if (x.name() == keyspace) {
+      if (x.usage().keys() == 0 && !x.usage().complete())
+        error = errc::unavailable;
+      return x.usage().keys() != 0;
+    }
+  return true;
+}
+
+/// The partitions of a new cluster may still be electing their leaders.
+bool has_more_than(uint64_t bytes, const core::keyspace& ks,
+                   const common_arguments& opts, client& kv) {
+  auto end = std::chrono::steady_clock::now() + std::chrono::seconds{20};
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{250})) {
+    auto error = errc::none;
+    auto result = ks.is_cache() ? has_cached_items(ks.name, opts, kv, error)
+                                : scan_finds(bytes, ks.name, opts, kv, error);
+    if (exit_code(error) != exits::unavailable
+        || std::chrono::steady_clock::now() >= end)
+      return result;
+  }
+}
+
+bool is_near_quota(const core::keyspace& ks, const common_arguments& opts,
+                   client& kv) {
+  constexpr uint64_t max_read_bytes = 8 << 20;
+  auto threshold = (uint64_t{ks.quota.max_mb} << 20) / 2;
+  auto status = kv.describe(opts.request);
+  auto is_counted = false;
+  for (const auto& x : status.keyspaces())
+    if (x.name() == ks.name) {
+      if (x.usage().bytes() > threshold)
+        return true;
+      is_counted = x.usage().complete();
+    }
+  return (!is_counted || threshold <= max_read_bytes)
+         && has_more_than(std::min(threshold, max_read_bytes), ks, opts, kv);
+}
+
+} // namespace
+
+std::vector<std::string> endangered_data(const cluster_plan& plan,
+                                         const common_arguments& opts,
+                                         client& kv) {
+  using condition = core::data_risk::condition;
+  std::vector<std::string> result;
+  for (const auto& x : plan.data_risks()) {
+    if (std::find(result.begin(), result.end(), x.text) != result.end())
+      continue;
+    auto ks = plan.keyspace(x.keyspace);
+    if (x.when == condition::always || !ks
+        || (x.when == condition::has_keys ? has_more_than(0, *ks, opts, kv)
+                                          : is_near_quota(*ks, opts, kv)))
+      result.push_back(x.text);
+  }
+  return result;
+}
+
+} // namespace covey::client

@@ -1,0 +1,137 @@
+#include "covey/core/cluster/changes/data_risks.hpp"
+
+#include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+using risk_condition = data_risk::condition;
+
+bool shortens_feed(const feed_settings& from, const feed_settings& to) {
+  return from.is_on()
+         && (!to.is_on() || to.retention_s < from.retention_s
+             || to.max_mb < from.max_mb);
+}
+
+/// 0 means no limit.
+bool lowers_limit(uint64_t from, uint64_t to) {
+  return to != 0 && (from == 0 || to < from);
+}
+
+uint32_t limit_of_table(const table_limits& all, const std::string& table) {
+  auto i = all.find(all.count(table) != 0 ? table : "*");
+  return i != all.end() ? i->second : 0;
+}
+
+bool lowers_table_quota(const keyspace& from, const keyspace& to) {
+  auto x = parse_table_limits(from.table_max_mb).value_or(table_limits{});
+  auto y = parse_table_limits(to.table_max_mb).value_or(table_limits{});
+  auto is_lowered = [&](const auto& entry) {
+    return lowers_limit(limit_of_table(x, entry.first),
+                        limit_of_table(y, entry.first));
+  };
+  return std::any_of(x.begin(), x.end(), is_lowered)
+         || std::any_of(y.begin(), y.end(), is_lowered);
+}
+
+bool drops_replicas(const epoch& x, const keyspace& from, const keyspace& to) {
+  return to.replication.replicas() < from.replication.replicas()
+         || std::any_of(x.members.begin(), x.members.end(), [&](const auto& m) {
+              return holds_slots(m) && may_have_replicas(from, m.data_centre)
+                     && !may_have_replicas(to, m.data_centre);
+            });
+}
+
+void add_keyspace_risks(const epoch& x, const keyspace& from,
+                        const keyspace& to, std::vector<data_risk>& out) {
+  auto add = [&](risk_condition when, const std::string& text) {
+    out.push_back({when, to.name, "keyspace " + to.name + text});
+  };
+  if (to.removed || to.closes_for_good)
+    return add(risk_condition::always, " is removed, which deletes data");
+  auto quota = std::to_string(to.quota.max_mb) + " MB";
+  auto has_less_room = lowers_limit(from.quota.max_mb, to.quota.max_mb);
+  if (shortens_feed(from.feed, to.feed))
+    add(risk_condition::always,
+        " has a shorter change feed or none, which deletes data");
+  else if (to.feed.is_on() && from.feed.is_on() && has_less_room
+           && feed_limit_mb(to) < feed_limit_mb(from))
+    add(risk_condition::has_keys,
+        " has a quota that shortens its change feed, which deletes data");
+  // The reported size lags, so a cache that is kept full may look empty.
+  if (to.evicts() && (has_less_room || from.eviction != to.eviction))
+    add(from.evicts() ? risk_condition::has_keys
+                      : risk_condition::is_near_quota,
+        " evicts keys to stay within " + quota + ", which deletes data");
+  else if (to.layout.is_ordered && has_less_room)
+    add(risk_condition::is_near_quota,
+        " trims its streams to stay within " + quota + ", which deletes data");
+  if (from.standby == 0 && to.standby != 0)
+    add(risk_condition::has_keys, " becomes a standby, which refuses clients "
+                                  "and lets a restore replace its data");
+  if (lowers_table_quota(from, to))
+    add(risk_condition::has_keys,
+        " trims the streams of tables to a lower quota, which deletes data");
+  if (lowers_limit(from.default_ttl_s, to.default_ttl_s))
+    add(risk_condition::has_keys, " lets new values expire after "
+                                    + std::to_string(to.default_ttl_s)
+                                    + " s, which deletes data");
+  if (to.is_cache()
+      && (from.cache_mb != to.cache_mb || from.replication != to.replication))
+    add(risk_condition::has_keys, " drops cached items, which deletes data");
+  else if (drops_replicas(x, from, to))
+    add(risk_condition::has_keys, " loses replicas, which deletes their data");
+}
+
+void add_port_risk(const std::string& port, const std::string& from,
+                   const std::string& to, std::vector<data_risk>& out) {
+  if (from == to || from.empty())
+    return;
+  auto text = port + " serves "
+              + (to.empty() ? "no keyspace" : "keyspace " + to) + " instead of "
+              + from + ", so its applications see other data";
+  out.push_back({risk_condition::has_keys, from, text});
+  if (!to.empty())
+    out.push_back({risk_condition::has_keys, to, text});
+}
+
+} // namespace
+
+std::vector<data_risk> data_risks(const epoch& from, const epoch& to,
+                                  const port_keyspaces& configured) {
+  std::vector<data_risk> result;
+  const auto before = target_of(from);
+  const auto after = target_of(to);
+  for (const auto& old : before.keyspaces)
+    if (!old.removed && !old.closes_for_good)
+      add_keyspace_risks(after, old, *after.find_keyspace(old.name), result);
+  auto x = served_keyspaces(before, configured);
+  auto y = served_keyspaces(after, configured);
+  y.databases.resize(x.databases.size());
+  for (size_t i = 0; i < x.databases.size(); ++i)
+    add_port_risk("redis:" + std::to_string(i), x.databases[i], y.databases[i],
+                  result);
+  add_port_risk("memcached", x.memcached, y.memcached, result);
+  add_port_risk("dynamodb", x.dynamodb, y.dynamodb, result);
+  // Other nodes may open ports that this node does not.
+  for (const auto& ks : after.keyspaces)
+    for (const auto& old : before.keyspaces)
+      if (!ks.serves.empty() && old.serves == ks.serves)
+        add_port_risk(ks.serves, old.name, ks.name, result);
+  // A port whose keyspace did not exist has served nothing.
+  result.erase(std::remove_if(result.begin(), result.end(),
+                              [&before](const data_risk& risk) {
+                                const auto* ks
+                                  = before.find_keyspace(risk.keyspace);
+                                return ks == nullptr || ks->removed;
+                              }),
+               result.end());
+  return result;
+}
+
+} // namespace covey::core
