@@ -1,5 +1,6 @@
 #include "covey/core/redis/command_table.hpp"
 
+#include "covey/core/base/any_case.hpp"
 #include "covey/core/base/check.hpp"
 
 #include <algorithm>
@@ -15,16 +16,6 @@ size_t hash_of_name(std::string_view name) {
   for (auto c : name)
     result = result * 33 + static_cast<uint8_t>(c | 0x20);
   return result;
-}
-
-bool is_same_name(std::string_view lower_case, std::string_view name) {
-  if (lower_case.size() != name.size())
-    return false;
-  for (size_t i = 0; i < name.size(); ++i)
-    if (auto c = name[i];
-        lower_case[i] != (c >= 'A' && c <= 'Z' ? c | 0x20 : c))
-      return false;
-  return true;
 }
 
 } // namespace
@@ -51,7 +42,7 @@ const command_spec* command_table::find(std::string_view name) const {
   auto mask = by_name_.size() - 1;
   for (auto i = hash_of_name(name);; ++i)
     if (const auto* row = by_name_[i & mask];
-        row == nullptr || is_same_name(row->name, name))
+        row == nullptr || equals_in_any_case(row->name, name))
       return row;
 }
 

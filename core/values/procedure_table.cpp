@@ -1,5 +1,6 @@
 #include "covey/core/values/procedure_table.hpp"
 
+#include "covey/core/base/any_case.hpp"
 #include "covey/core/base/check.hpp"
 #include "covey/core/base/text.hpp"
 
@@ -13,10 +14,6 @@ reply unknown_procedure(const std::string& name) {
   return reply::error("ERR unknown command '" + name + "'");
 }
 
-char lower_letter(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-}
-
 } // namespace
 
 size_t procedure_table::any_case::operator()(std::string_view name) const {
@@ -28,9 +25,7 @@ size_t procedure_table::any_case::operator()(std::string_view name) const {
 
 bool procedure_table::any_case::operator()(std::string_view x,
                                            std::string_view y) const {
-  return std::equal(x.begin(), x.end(), y.begin(), y.end(), [](char a, char b) {
-    return a == b || lower_letter(a) == lower_letter(b);
-  });
+  return equals_in_any_case(x, y);
 }
 
 void procedure_table::add(procedure x) {
