@@ -11,6 +11,9 @@
 
 #include <caf/test/dsl.hpp>
 
+// No test uses this macro, and it would replace methods of the same name.
+#undef expect
+
 namespace covey::test {
 
 /// A system on virtual time: nothing runs until the test says so. Actors with

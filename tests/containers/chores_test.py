@@ -17,7 +17,7 @@ from collections.abc import Callable
 
 import redis
 from botocore.exceptions import BotoCoreError, ClientError
-from journey_test import ORDER, Applications, Site, eventually
+from machines import ORDER, Applications, Site, eventually
 from network import Network, isolate
 from pymemcache import MemcacheError  # type: ignore[import]
 from support import SOURCE, run, skips, wait_until

@@ -68,6 +68,12 @@ struct basic_host : port_host {
   const core::client_memory& memory() const override {
     return budget;
   }
+  request_meter& meter() override {
+    return accounts.of_worker(0);
+  }
+  uint64_t elapsed_us(uint64_t) const override {
+    return 0;
+  }
   core::time_slicer& slicer() override {
     return slices;
   }
@@ -112,6 +118,7 @@ struct basic_host : port_host {
   }
 
   core::cluster_view cluster{epoch_with_ordered_keyspace()};
+  request_accounts accounts{1};
   core::client_memory budget{std::make_shared<core::node_budget>(1 << 26, 1),
                              1 << 24};
   core::time_slicer slices{[] {

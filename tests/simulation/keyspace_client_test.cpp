@@ -2,6 +2,7 @@
 
 #define CAF_SUITE simulation.keyspace_client
 
+#include "covey/actors/node/clients/request_accounts.hpp"
 #include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/procedures.hpp"
@@ -128,6 +129,9 @@ struct port : keyspace_host {
   const core::client_memory& memory() const override {
     return budget;
   }
+  request_meter& meter() override {
+    return accounts.of_worker(0);
+  }
 
   void await(const std::function<bool()>& condition) {
     CAF_REQUIRE(net.run_until(condition, time_limit));
@@ -202,6 +206,7 @@ struct port : keyspace_host {
   sim_cluster cluster;
   view_ptr newest;
   caf::actor actor;
+  request_accounts accounts{1};
   core::client_memory budget{std::make_shared<core::node_budget>(1 << 26, 1),
                              1 << 24};
   keyspace_client client = keyspace_client::for_connection(*this);

@@ -107,8 +107,8 @@ CAF_TEST(a time to live is a risk only if it gets shorter) {
   auto risks = data_risks(x, shorter, {});
   CAF_REQUIRE_EQUAL(risks.size(), 1U);
   CAF_CHECK_EQUAL(risks[0].keyspace, "carts");
-  CAF_CHECK_EQUAL(changed_values(x, shorter).at(0),
-                  "keyspace carts: ttl-s 60 -> 30");
+  auto changes = changed_values(x, shorter);
+  CAF_CHECK_EQUAL(changes.at(0), "keyspace carts: ttl-s 60 -> 30");
 }
 
 CAF_TEST(the quota of a table is a risk only if it gets lower) {
