@@ -218,7 +218,8 @@ CAF_TEST(help names every knob with its default and range) {
   for (auto& k : schema()) {
     CAF_CHECK(contains(help.text, "--" + k.section + "." + k.key + "\n"));
     CAF_CHECK(contains(help.text, "default: " + default_text(k)
-                                    + "; values: " + range_text(k) + "\n"));
+                                    + "; values: " + range_text(k)
+                                    + (k.is_live ? "; live\n" : "\n")));
   }
 }
 

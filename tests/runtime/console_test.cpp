@@ -172,7 +172,8 @@ CAF_TEST(an outage names default before the idle databases) {
     add("db" + std::to_string(i));
   add("default");
   survey.status.mutable_keyspaces(6)->mutable_usage()->set_keys(1);
-  CAF_CHECK_EQUAL(health_of_cluster(survey).findings.at(0).problem,
+  auto health = health_of_cluster(survey);
+  CAF_CHECK_EQUAL(health.findings.at(0).problem,
                   "Partitions without a leader: 1 of 1 in default, 1 of 1 in "
                   "db7, 14 of 14 in 14 idle Redis databases");
 }
