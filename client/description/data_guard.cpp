@@ -59,10 +59,10 @@ bool has_more_than(uint64_t bytes, const core::keyspace& ks,
   }
 }
 
-bool is_near_quota(const core::keyspace& ks, const common_arguments& opts,
-                   client& kv) {
+bool is_near_quota(uint64_t quota_mb, const core::keyspace& ks,
+                   const common_arguments& opts, client& kv) {
   constexpr uint64_t max_read_bytes = 8 << 20;
-  auto threshold = (uint64_t{ks.quota.max_mb} << 20) / 2;
+  auto threshold = (quota_mb << 20) / 2;
   auto status = kv.describe(opts.request);
   auto is_counted = false;
   for (const auto& x : status.keyspaces())
@@ -87,8 +87,9 @@ std::vector<std::string> endangered_data(const cluster_plan& plan,
       continue;
     auto ks = plan.keyspace(x.keyspace);
     if (x.when == condition::always || !ks
-        || (x.when == condition::has_keys ? has_more_than(0, *ks, opts, kv)
-                                          : is_near_quota(*ks, opts, kv)))
+        || (x.when == condition::has_keys
+              ? has_more_than(0, *ks, opts, kv)
+              : is_near_quota(x.quota_mb, *ks, opts, kv)))
       result.push_back(x.text);
   }
   return result;

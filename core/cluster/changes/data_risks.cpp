@@ -28,15 +28,18 @@ uint32_t limit_of_table(const table_limits& all, const std::string& table) {
   return i != all.end() ? i->second : 0;
 }
 
-bool lowers_table_quota(const keyspace& from, const keyspace& to) {
+/// The lowest of the tables' quotas that are new or lower, or 0.
+uint32_t lowered_table_quota(const keyspace& from, const keyspace& to) {
   auto x = parse_table_limits(from.table_max_mb).value_or(table_limits{});
   auto y = parse_table_limits(to.table_max_mb).value_or(table_limits{});
-  auto is_lowered = [&](const auto& entry) {
-    return lowers_limit(limit_of_table(x, entry.first),
-                        limit_of_table(y, entry.first));
-  };
-  return std::any_of(x.begin(), x.end(), is_lowered)
-         || std::any_of(y.begin(), y.end(), is_lowered);
+  uint32_t result = 0;
+  for (const auto* limits : {&x, &y})
+    for (const auto& entry : *limits)
+      if (auto mb = limit_of_table(y, entry.first);
+          lowers_limit(limit_of_table(x, entry.first), mb)
+          && lowers_limit(result, mb))
+        result = mb;
+  return result;
 }
 
 bool drops_replicas(const epoch& x, const keyspace& from, const keyspace& to) {
@@ -50,7 +53,8 @@ bool drops_replicas(const epoch& x, const keyspace& from, const keyspace& to) {
 void add_keyspace_risks(const epoch& x, const keyspace& from,
                         const keyspace& to, std::vector<data_risk>& out) {
   auto add = [&](risk_condition when, const std::string& text) {
-    out.push_back({when, to.name, "keyspace " + to.name + text});
+    out.push_back(
+      {when, to.name, "keyspace " + to.name + text, to.quota.max_mb});
   };
   if (to.removed || to.closes_for_good)
     return add(risk_condition::always, " is removed, which deletes data");
@@ -74,9 +78,11 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
   if (from.standby == 0 && to.standby != 0)
     add(risk_condition::has_keys, " becomes a standby, which refuses clients "
                                   "and lets a restore replace its data");
-  if (lowers_table_quota(from, to))
-    add(risk_condition::has_keys,
+  if (auto mb = lowered_table_quota(from, to); mb != 0) {
+    add(risk_condition::is_near_quota,
         " trims the streams of tables to a lower quota, which deletes data");
+    out.back().quota_mb = mb;
+  }
   if (lowers_limit(from.default_ttl_s, to.default_ttl_s))
     add(risk_condition::has_keys, " lets new values expire after "
                                     + std::to_string(to.default_ttl_s)

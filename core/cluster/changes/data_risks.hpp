@@ -20,6 +20,8 @@ struct data_risk {
   std::string keyspace;
   /// Names the change and its effect.
   std::string text;
+  /// Of `is_near_quota`.
+  uint64_t quota_mb = 0;
 };
 
 /// Everything that `to` deletes, or hides from a port that served it in `from`.

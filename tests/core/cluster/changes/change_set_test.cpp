@@ -112,17 +112,18 @@ CAF_TEST(a time to live is a risk only if it gets shorter) {
 }
 
 CAF_TEST(the quota of a table is a risk only if it gets lower) {
-  auto risks = [](const char* from, const char* to) {
+  auto quota_at_risk = [](const char* from, const char* to) {
     auto x = finished_epoch();
     auto y = x;
     x.keyspaces.front().table_max_mb = from;
     y.keyspaces.front().table_max_mb = to;
-    return data_risks(x, y, {}).size();
+    auto risks = data_risks(x, y, {});
+    return risks.empty() ? 0 : risks.front().quota_mb;
   };
-  CAF_CHECK_EQUAL(risks("", "orders=1"), 1U);
-  CAF_CHECK_EQUAL(risks("orders=9,*=5", "*=5"), 1U);
-  CAF_CHECK_EQUAL(risks("orders=5", "orders=9"), 0U);
-  CAF_CHECK_EQUAL(risks("*=5", "orders=5"), 0U);
+  CAF_CHECK_EQUAL(quota_at_risk("", "orders=1,*=7"), 1U);
+  CAF_CHECK_EQUAL(quota_at_risk("orders=9,*=5", "*=5"), 5U);
+  CAF_CHECK_EQUAL(quota_at_risk("orders=5", "orders=9"), 0U);
+  CAF_CHECK_EQUAL(quota_at_risk("*=5", "orders=5"), 0U);
 }
 
 CAF_TEST(only a new password of a user with retired ones is doubtful) {
