@@ -249,19 +249,24 @@ std::string with_unix_lines(std::string_view text) {
 
 /// The length of the quoted text or comment that `text` starts with, or 0.
 size_t verbatim_length(std::string_view text) {
-  auto line = std::min(text.find('\n'), text.size());
+  if (text.front() == ';')
+    return std::min(text.find('\n'), text.size());
   if (text.front() != '"')
-    return text.front() == ';' ? line : 0;
+    return 0;
+  auto is_escaped = false;
   size_t i = 1;
-  while (i < line && text[i] != '"')
-    i += text[i] == '\\' ? 2 : 1;
-  return std::min(i + 1, line);
+  for (; i < text.size() && text[i] != '\n'; ++i) {
+    if (text[i] == '"' && !is_escaped)
+      return i + 1;
+    is_escaped = !is_escaped && text[i] == '\\';
+  }
+  return i;
 }
 
 /// The length of the sign and zeros that `text` starts with, if a further digit
 /// follows at least one zero; otherwise 0. CAF would read the number as octal.
 size_t zero_prefix_length(std::string_view text) {
-  size_t sign = text.find_first_of("+-") == 0 ? 1 : 0;
+  size_t sign = text.substr(0, 1).find_first_of("+-") == 0 ? 1 : 0;
   auto length = sign;
   while (length + 1 < text.size() && text[length] == '0'
          && std::isdigit(static_cast<unsigned char>(text[length + 1])) != 0)
