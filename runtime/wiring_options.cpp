@@ -170,12 +170,13 @@ wiring_options wiring_of(const node_config& config) {
   }
   partitions.splits_strings = config.storage.split_strings;
   partitions.execution.work.cpu_us = thread_cpu_us;
-  // The memtables and the row caches each get an eighth of the cache's size.
-  auto share = (config.storage.cache_mb << 20) / 8
-               / std::max<uint64_t>(config.runtime.workers, 1);
+  // The memtables together, and the row cache, each get an eighth of the cache.
+  auto eighth = (config.storage.cache_mb << 20) / 8;
+  auto hosts = std::max<uint64_t>(config.runtime.workers, 1);
   partitions.rows.memtable_bytes
-    = std::clamp<uint64_t>(share, 1 << 20, 64 << 20);
-  partitions.rows.cache_bytes = share;
+    = std::clamp<uint64_t>(eighth / hosts, 1 << 20, 64 << 20);
+  partitions.rows.node
+    = std::make_shared<storage::row_memory>(eighth, eighth, hosts);
   partitions.retained_bytes = config.memory.raft_log_mb << 20;
   // An entry is written to the Raft log, the rows and the engine's log.
   partitions.reserve_bytes = (config.storage.min_free_mb << 20) / 16;

@@ -17,7 +17,11 @@ storage::key_range rows_with_prefix(storage::table_id table,
 } // namespace
 
 applied_rows::applied_rows(const applied_rows_options& options)
-  : options_(options), buffer_(options.memtable_bytes, options.cache_bytes),
+  : options_(options),
+    buffer_(options.memtable_bytes, options.node
+                                      ? options.node
+                                      : std::make_shared<storage::row_memory>(
+                                        0, options.cache_bytes, 1)),
     usage_(options.count_pace) {}
 
 bool applied_rows::apply(uint32_t space, std::string_view effects,
@@ -63,6 +67,7 @@ void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
   constexpr uint64_t max_age_with_quota_us = 500'000;
   auto max_age_us = std::min(options_.max_age_us,
                              has_quota ? max_age_with_quota_us : UINT64_MAX);
+  buffer_.share_memory();
   ticked_us_ = now_us;
   has_ticked_ = true;
   may_collect_ = true;

@@ -21,6 +21,8 @@ struct applied_rows_options {
   size_t step_rows = 2000;
   /// As in `ledger_upkeep`.
   std::optional<uint64_t> count_pace{};
+  /// Not null: it replaces `cache_bytes`, and a memtable can borrow from it.
+  std::shared_ptr<storage::row_memory> node{};
 };
 
 /// Decides when to write a memtable out, and which rows to delete, in steps.

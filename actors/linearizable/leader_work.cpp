@@ -8,7 +8,7 @@ leader_work::leader_work(core::executor_options options, uint32_t space,
     meter_(options_.work), rows_(space) {}
 
 void leader_work::run(storage::session& session, task x) {
-  rows_.open(session, std::move(x.rows));
+  rows_.open(session, std::move(x.rows), x.may_miss);
   if (!executor_)
     executor_.emplace(rows_, options_, term_, last_index_);
   x.context.meter = &meter_;
@@ -21,11 +21,15 @@ void leader_work::run(storage::session& session, task x) {
     x.context.sender = next.member;
     auto outcome = executor_->run(next.sender, next.batch, x.context);
     auto times = executor_->take_times();
-    if (outcome && outcome->empty())
+    auto is_applied = executor_->has_read_applied_rows();
+    if (is_applied)
+      expects_misses = rows_.has_needed_file();
+    if (rows_.has_missed() || (outcome && outcome->empty()))
       break;
     auto& result = results.emplace_back();
     if (outcome)
-      result = executed_batch{std::move(*outcome), std::move(times)};
+      result
+        = executed_batch{std::move(*outcome), std::move(times), is_applied};
   }
   // Garbage is collected in a read-only keyspace, too.
   x.context.read_only = false;

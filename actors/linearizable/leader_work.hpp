@@ -18,6 +18,8 @@ struct received_batch {
 struct executed_batch {
   std::string results;
   core::execution_times times;
+  /// The results need not wait for any entry.
+  bool has_read_applied_rows = false;
 
   /// `x` is the batch.
   void move_to(const received_batch& x, core::batch_response& out) {
@@ -42,6 +44,8 @@ public:
     bool is_damaged = false;
     /// Not null: the `session_sweeper` may take a step with these members.
     std::shared_ptr<const std::vector<core::uuid>> members{};
+    /// The run ends before the first batch of plain reads that needs a file.
+    bool may_miss = false;
   };
 
   /// The rows of `space` have all `last_index` entries of the log applied.
@@ -72,6 +76,8 @@ public:
   std::vector<core::raft::entry> pieces;
   /// Of the last run.
   size_t deleted_rows = 0;
+  /// The plain reads of the last run that had any have needed a file.
+  bool expects_misses = false;
 
 private:
   core::executor_options options_;

@@ -28,6 +28,10 @@ constexpr uint64_t announcement_us = 10'000;
 constexpr uint64_t min_stall_ms = 1'500;
 constexpr uint64_t stalled_bytes_per_ms = 25'000;
 
+bool is_plain_batch(const received_batch& x) {
+  return x.batch.is_plain_read;
+}
+
 } // namespace
 
 addressed_response response_to(const received_batch& x, response_kind what) {
@@ -171,8 +175,31 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
                                  settings_.eviction);
 }
 
+bool partition_leader::expects_hits(const leader_work::task& x) const {
+  const auto& batches = work_->batches;
+  const auto* executor = work_->executor();
+  return !work_->expects_misses && !batches.empty()
+         && std::all_of(batches.begin(), batches.end(), is_plain_batch)
+         && x.context.may_read_applied_rows && executor != nullptr
+         && executor->may_read_applied_rows() && !executor->owes_chores()
+         && (x.chores.value_or(0) == 0
+             || !has_chores(x.context.now_ms, x.context.may_expire));
+}
+
 void partition_leader::lend(leader_work::task x, bool is_long) {
   *phase_ = phase::lent;
+  // A write-out would show the helper parts of the entries that are applied
+  // meanwhile, which only the overlay hides.
+  std::shared_ptr<const void> hold;
+  const auto& batches = work_->batches;
+  if (raft_.group().applied < raft_.group().entries.last_index()) {
+    const auto& rows = host_.store.rows();
+    x.context.may_read_applied_rows
+      &= !is_long && !rows.awaits_write_out()
+         && std::any_of(batches.begin(), batches.end(), is_plain_batch);
+    if (x.context.may_read_applied_rows)
+      hold = rows.hold_write_out();
+  }
   auto run
     = [work = work_, x = std::move(x), is_long,
        now_us = host_.execution.now_us](storage::session& session) mutable {
@@ -181,7 +208,7 @@ void partition_leader::lend(leader_work::task x, bool is_long) {
       };
   host_.jobs.add(
     {0, false, std::move(run), is_long},
-    [&host = host_, state = phase_, id = id_, is_long, memory = memory_] {
+    [&host = host_, state = phase_, id = id_, is_long, memory = memory_, hold] {
       *state = phase::done;
       host.on_returned(id, is_long);
     });
@@ -214,8 +241,12 @@ void partition_leader::start(std::vector<received_batch>& queue,
     memory_ = std::exchange(awaited_memory_, nullptr);
   work_->meter().begin_series(may_run_long_, memory_ != nullptr);
   budget.long_operations -= may_run_long_ ? 1 : 0;
-  if (may_run_long_ || !budget.rows_are_cached)
+  if (may_run_long_ || (!budget.rows_are_cached && !expects_hits(x)))
     return lend(std::move(x), may_run_long_);
+  if (!budget.rows_are_cached) {
+    x.may_miss = true;
+    x.chores.reset();
+  }
   auto has_writes
     = std::any_of(batches.begin(), batches.end(), [](const auto& received) {
         return received.batch.writes;
@@ -288,18 +319,15 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto has_entry = !effects.empty() || !pieces.empty();
   if (has_entry)
     raft_.as_leader()->propose(std::move(effects), std::move(pieces));
-  auto reads_uncommitted
-    = !has_entry
-      && is_planted(group.settings.planted,
-                    core::raft::planted_bug::read_uncommitted);
   auto next = batches.begin();
   for (auto& result : results) {
     if (result) {
-      auto round
-        = has_entry ? 0 : raft_.as_leader()->request_round(next->batch.witness);
-      held_.push_back({reads_uncommitted ? 0 : group.entries.last_index(),
-                       round, response_to(*next, response_kind::executed),
-                       memory_});
+      auto awaits_log = !result->has_read_applied_rows;
+      auto round = awaits_log && has_entry
+                     ? 0
+                     : raft_.as_leader()->request_round(next->batch.witness);
+      held_.push_back({awaits_log ? group.entries.last_index() : 0, round,
+                       response_to(*next, response_kind::executed), memory_});
       result->move_to(*next, held_.back().response.second);
     }
     recycle((next++)->batch.items);
@@ -330,11 +358,16 @@ void partition_leader::execute(std::vector<received_batch>& queue,
     return;
   if (settings_.epoch < settings.epoch) {
     settings_ = settings;
-    raft_.as_leader()->propose(core::effects_of(settings));
+    fence_index_ = raft_.as_leader()->propose(core::effects_of(settings));
   }
   context.era = raft_.group().era();
   context.disk_full = !raft_.as_leader()->may_grow();
   context.records_changes = changes_.is_wanted();
+  // A client would cache the old value of a write that reports no change.
+  if (!std::exchange(records_changes_, context.records_changes)
+      && context.records_changes)
+    fence_index_ = raft_.group().entries.last_index();
+  context.may_read_applied_rows = raft_.group().applied >= fence_index_;
   apply_settings(settings_, context);
   context.reads_ahead = copied_rows_.is_running();
   needs_long_run_ = needs_long_run_ && !queue.empty();

@@ -45,8 +45,9 @@ void take_runnable(std::vector<received_batch>& queue,
 void apply_settings(const core::partition_settings& settings,
                     core::execution_context& context);
 
-/// Lasts for one term. It runs batches on the event loop if that cannot take
-/// long, and otherwise lends its executor to a helper until that is done.
+/// Lasts for one term. It runs batches on the event loop if they cannot take
+/// long or wait for the disk, and otherwise lends its executor to a helper
+/// until that is done.
 class partition_leader {
 public:
   struct services {
@@ -141,6 +142,9 @@ private:
   /// False while writes wait for the write-out, or gather for the next sync.
   bool may_write(const std::vector<received_batch>& queue,
                  const turn_budget& budget) const;
+  /// Whether the batches of the task are plain reads that probably find all
+  /// their rows in memory.
+  bool expects_hits(const leader_work::task& x) const;
   void lend(leader_work::task x, bool is_long);
   void start(std::vector<received_batch>& queue,
              const core::execution_context& context, turn_budget& budget);
@@ -166,6 +170,10 @@ private:
   queue_place memory_;
   /// Until then batches go to a helper at once, so that no work is repeated.
   uint64_t expects_long_until_us_ = 0;
+  /// Reads see the pending writes, and wait for them, until this entry is
+  /// applied.
+  uint64_t fence_index_ = 0;
+  bool records_changes_ = false;
   uint64_t announced_us_ = 0;
   uint64_t spoiled_us_ = 0;
   core::split_report splits_;

@@ -205,8 +205,9 @@ void partition_node::take_response(core::member_index from,
 }
 
 void partition_node::send_batch(core::member_index to, core::batch x) {
-  // Any feature of release 0.4 shows that no member misreads the flag.
+  // Any feature of release 0.4 shows that no member misreads these flags.
   x.wants_times = to == self_ || features_.has(core::feature::shared_sources);
+  x.is_plain_read = x.is_plain_read && x.wants_times;
   if (to == self_)
     return take_batch(self_, std::move(x));
   // Any member may reach a replica that this node does not.

@@ -14,7 +14,9 @@ public:
   explicit replica_rows(uint32_t space) : space_(space) {}
 
   /// Reads are allowed until `close`. The session has no open transaction.
-  void open(storage::session& session, storage::row_view view);
+  /// `may_miss`: `allow_misses` has an effect.
+  void open(storage::session& session, storage::row_view view,
+            bool may_miss = false);
   /// Releases the memtables.
   void close();
 
@@ -24,7 +26,14 @@ public:
   void scan_backwards(std::string_view from, std::string_view to,
                       const core::row_visitor& visit) override;
   bool failed() const override {
-    return failure_ != storage::status::ok;
+    return failure_ != storage::status::ok || has_missed_;
+  }
+  void allow_misses(bool is_on) override {
+    allows_misses_ = is_on;
+  }
+  /// Whether a read since `open` has needed a file while misses were allowed.
+  bool has_needed_file() const {
+    return has_needed_file_;
   }
   core::row_damage take_damage() override;
   /// Any other failure hides damage.
@@ -36,10 +45,16 @@ public:
   void fill_page(core::raft::snapshot_step& step, size_t max_bytes);
 
 private:
+  /// False if the read must fail instead.
+  bool may_read_file();
+
   uint32_t space_;
   storage::session* session_ = nullptr;
   storage::row_view view_;
   storage::status failure_ = storage::status::ok;
+  bool may_miss_ = false;
+  bool allows_misses_ = false;
+  bool has_needed_file_ = false;
   std::string key_;
   std::string end_key_;
   std::string value_;

@@ -63,6 +63,8 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   result.has_failure_codes = now.features.has(core::feature::failure_codes);
   result.may_stage_entries = now.features.has(core::feature::staged_entries);
   result.has_checked_points = now.features.has(core::feature::checked_points);
+  result.may_pack_collections
+    = now.features.has(core::feature::packed_collections);
   result.may_split_strings
     = options.splits_strings && now.features.has(core::feature::string_pieces);
   return result;

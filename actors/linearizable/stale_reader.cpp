@@ -6,7 +6,8 @@ namespace covey {
 
 void stale_reader::work::run(storage::session& session, leader_work::task x,
                              core::read_horizon horizon) {
-  rows.open(session, std::move(x.rows));
+  rows.open(session, std::move(x.rows), x.may_miss);
+  rows.allow_misses(true);
   x.context.meter = &meter;
   for (const auto& next : batches) {
     if (!results.empty()
@@ -14,7 +15,7 @@ void stale_reader::work::run(storage::session& session, leader_work::task x,
       break;
     ++x.context.random;
     auto bytes = executor.run(rows, next.batch, x.context, horizon);
-    if (bytes.empty())
+    if (bytes.empty() || rows.has_missed())
       break;
     results.push_back({std::move(bytes), executor.take_times()});
   }
@@ -34,7 +35,9 @@ stale_reader::~stale_reader() {
 bool stale_reader::has_work(const turn_budget& budget) const {
   if (work_->is_lent || !work_->batches.empty())
     return !work_->is_lent;
-  auto needs_helper = needs_long_run_ || !budget.rows_are_cached;
+  auto needs_helper
+    = needs_long_run_
+      || (!budget.rows_are_cached && work_->rows.has_needed_file());
   return !queue_.empty() && (!needs_long_run_ || budget.long_operations > 0)
          && !(needs_helper && host_.store.rows().awaits_write_out());
 }
@@ -84,7 +87,8 @@ void stale_reader::execute(core::execution_context context,
   leader_work::task x{rows.view(), std::move(context), budget.end_us, {}};
   auto is_long = needs_long_run_;
   work_->meter.begin_series(is_long);
-  if (!is_long && budget.rows_are_cached) {
+  if (!is_long && (budget.rows_are_cached || !work_->rows.has_needed_file())) {
+    x.may_miss = !budget.rows_are_cached;
     work_->run(host_.store.session(), std::move(x), horizon);
     return collect(budget);
   }

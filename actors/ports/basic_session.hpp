@@ -121,7 +121,7 @@ protected:
 
 private:
   bool start_next(core::byte_queue& input, reply_queue& replies) final;
-  void flush_commands() final {
+  void flush_commands(reply_queue&) final {
     keyspace_.flush();
   }
   input_state state_of_input() const final;

@@ -17,21 +17,41 @@ uint64_t layout_of(const core::keyspace* ks) {
 } // namespace
 
 void call_pipeline::add(pending_call& x, const core::keyspace* ks) {
-  if (!held_.empty() || (layout_of(ks) != layout_ && !lanes_.empty()))
-    held_.push_back(x);
-  else
+  if (held_.empty() && may_add(x, ks))
     add_to_lane(x, ks);
+  else
+    held_.push_back(x);
 }
 
-void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
-  layout_ = layout_of(ks);
+inline uint64_t call_pipeline::target_of(const pending_call& x,
+                                         const core::keyspace* ks) const {
+  if (x.messages == call_messages::only)
+    return last_target_;
   uint64_t target = !x.has_leader   ? core::hash64(x.key)
                     : ks == nullptr ? 0
                     : ks->layout.is_ordered
                       ? core::partition_with_key(*ks, x.key).id
                       : core::partition_of(*ks, x.slot);
   // A keyspace can be replaced by one with another policy while calls wait.
-  target = target << 1 | (x.has_leader ? 1 : 0);
+  return target << 1 | (x.has_leader ? 1 : 0);
+}
+
+inline bool call_pipeline::may_add(const pending_call& x,
+                                   const core::keyspace* ks) {
+  if (lanes_.empty())
+    return true;
+  if (layout_of(ks) != layout_)
+    return false;
+  return (!publishes_ && x.messages == call_messages::none)
+         || (lanes_.size() == 1 && lanes_.find(target_of(x, ks)) != nullptr);
+}
+
+void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
+  if (x.messages == call_messages::only && lanes_.empty())
+    return x.finish({});
+  layout_ = layout_of(ks);
+  publishes_ = publishes_ || x.messages != call_messages::none;
+  auto target = last_target_ = target_of(x, ks);
   auto*& known = lanes_[target];
   if (known != nullptr)
     return known->calls.push_back(x);
@@ -39,6 +59,7 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
   known = &lane;
   lane.owner = shared_from_this();
   lane.target = target;
+  lane.omits_sources = lane.must_send_sources = false;
   lane.calls.push_back(x);
   // A full disk refuses a key's batch as a whole, so a delete that comes first
   // must not share its request with the writes that it makes room for.
@@ -76,6 +97,11 @@ void call_pipeline::send_to_key(call_lane& from) {
 
 void call_pipeline::complete(keyspace_host& host, call_lane& first,
                              client_answer& response) {
+  if (first.omits_sources && response.code == errc::none
+      && response.reply.view() == core::encode(core::reply::array())) {
+    first.must_send_sources = true;
+    return first.owner->resume(first, false);
+  }
   size_t sent = 0;
   for (const auto* lane = &first; lane != nullptr; lane = lane->next)
     sent += lane->sent;
@@ -86,6 +112,7 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
     // A reply may start further calls, which join this lane.
     for (size_t i = 0; i < count; ++i)
       replies.finish_next(lane.calls.pop_front());
+    lane.must_send_sources = count < lane.sent;
     // If the leader has stopped early, the calls of other connections must not
     // come first again.
     lane.owner->resume(lane, count == lane.sent);
@@ -93,6 +120,10 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
 }
 
 void call_pipeline::resume(call_lane& from, bool may_share) {
+  // A message that follows no unfinished call needs no leader.
+  while (!from.calls.empty()
+         && from.calls.first()->messages == call_messages::only)
+    from.calls.pop_front().finish({});
   const auto* next = from.calls.first();
   if (next != nullptr
       && layout_of(host_.view().find_keyspace(next->scope.keyspace)) == layout_)
@@ -106,11 +137,14 @@ void call_pipeline::close(call_lane& from) {
   held_.prepend(from.calls);
   lanes_.erase(from.target);
   host_.calls().lanes.release(from);
+  publishes_ = publishes_ && !lanes_.empty();
   if (held_.empty() || !lanes_.empty())
     return;
-  while (!held_.empty()) {
-    auto& x = held_.pop_front();
-    add_to_lane(x, host_.view().find_keyspace(x.scope.keyspace));
+  while (const auto* x = held_.first()) {
+    const auto* ks = host_.view().find_keyspace(x->scope.keyspace);
+    if (!may_add(*x, ks))
+      break;
+    add_to_lane(held_.pop_front(), ks);
   }
   flush();
 }

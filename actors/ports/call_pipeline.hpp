@@ -23,12 +23,19 @@ struct call_lane : core::pool_slot {
   core::linked_queue<pending_call> calls;
   /// How many of the calls the request in flight has.
   size_t sent = 0;
+  /// That request lacks a source of its calls.
+  bool omits_sources = false;
+  /// The leader has stopped early, perhaps at a source that it lacks.
+  bool must_send_sources = false;
   /// Among the unsent lanes of its owner, or the lanes of its request.
   call_lane* next = nullptr;
 };
 
 /// Keeps one request in flight for each lane, so that calls cannot overtake
-/// each other. Calls that arrive meanwhile form the next request.
+/// each other. Calls that arrive meanwhile form the next request. While a call
+/// may publish a message, there is only one lane, so that the message follows
+/// the earlier writes and messages of the connection, and precedes the later
+/// ones.
 ///
 /// The caller limits the calls in flight, and does not change the keyspace or
 /// the consistency level while there are any.
@@ -51,6 +58,9 @@ public:
                        client_answer& response);
 
 private:
+  uint64_t target_of(const pending_call& x, const core::keyspace* ks) const;
+  /// Whether `x` can be sent while the open lanes have calls.
+  bool may_add(const pending_call& x, const core::keyspace* ks);
   void add_to_lane(pending_call& x, const core::keyspace* ks);
   void send_next(call_lane& from, bool may_share);
   void send_to_key(call_lane& from);
@@ -64,8 +74,13 @@ private:
   core::linked_queue<call_lane> unsent_;
   /// The `core::layout_version` by which the lanes were chosen.
   uint64_t layout_ = 0;
-  /// After a split or merge, calls wait here until the old lanes are closed, so
-  /// that they do not overtake earlier calls for the same key.
+  /// That of the newest call.
+  uint64_t last_target_ = 0;
+  /// The only lane has, or has had, a call that may publish.
+  bool publishes_ = false;
+  /// Calls wait here until all lanes are closed: after a split or merge, so
+  /// that they do not overtake earlier calls for the same key, and around a
+  /// message.
   core::linked_queue<pending_call> held_;
 };
 

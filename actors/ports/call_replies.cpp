@@ -54,6 +54,8 @@ void call_replies::decode(size_t sent, size_t min_replies) {
 void call_replies::finish_next(pending_call& x) {
   auto index = next_++;
   x.execution_ns = response_.execution.ns_of(index);
+  if (response_.code != errc::none && x.messages == call_messages::only)
+    return x.finish({});
   if (response_.code != errc::none)
     return x.finish(host_.error_reply(request_failure::from_payload(
       response_.code, response_.maybe_written && x.writes(), response_.text)));

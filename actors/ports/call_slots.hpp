@@ -18,6 +18,7 @@ struct call_slots {
     void finish(core::reply&& x) override {
       auto to = std::exchange(done, nullptr);
       arguments = core::argument_list{};
+      sources = std::vector<call_source>{};
       own_key.assign({});
       request_traces::scope traced{slots.traces, trace, execution_ns};
       slots.owned_calls.release(*this);

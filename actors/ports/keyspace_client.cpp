@@ -141,16 +141,21 @@ client_op conditional_write(const keyspace_scope& scope,
   return scope.operation(key, client_transact{{}, std::move(body), bytes});
 }
 
-client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
-                         atomic_calls x, uint64_t waiter = 0) {
-  COVEY_CHECK(!x.keys.is_scattered()
-              || (x.keys.may_span() && x.call_keys.size() == x.calls.size()));
+/// Takes the calls and the tokens of `x`.
+std::string encode_calls(atomic_calls& x, core::command_mode mode,
+                         uint64_t waiter) {
   core::command_list list{mode,   {}, std::move(x.calls),
                           waiter, 0,  std::move(x.references)};
   for (auto& [key, token] : x.watched.tokens)
     list.watched.push_back({key, std::move(token)});
-  partition_operation body{core::encode_operation(std::move(list)),
-                           x.keys.slot()};
+  return core::encode_operation(std::move(list));
+}
+
+client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
+                         atomic_calls x, uint64_t waiter = 0) {
+  COVEY_CHECK(!x.keys.is_scattered()
+              || (x.keys.may_span() && x.call_keys.size() == x.calls.size()));
+  partition_operation body{encode_calls(x, mode, waiter), x.keys.slot()};
   if (x.keys.is_scattered()) {
     for (const auto& [key, token] : x.watched.tokens)
       x.call_keys.emplace_back(key);
@@ -354,6 +359,8 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   own.key = own.own_key;
   own.access = x.access;
   own.may_be_stale = x.may_be_stale;
+  own.messages = x.messages;
+  own.sources.swap(x.sources);
   own.has_leader = x.keys.has_leader();
   own.slot = x.keys.slot();
   // The call's request may be shared, so the call adds its own time.
@@ -439,6 +446,21 @@ void keyspace_client::call_atomically(atomic_calls x, reply_to done) const {
         result.items.erase(result.items.begin());
       done(std::move(result));
     }));
+}
+
+void keyspace_client::call_block(atomic_calls x, call_messages messages,
+                                 std::vector<call_source> sources,
+                                 reply_to done) const {
+  COVEY_CHECK(x.keys.has_leader());
+  static const core::procedure block{};
+  auto checked = with_items(*host_, x.calls.size(), std::move(done));
+  core::argument_list line(2);
+  line[0] = core::block_call;
+  line[1] = encode_calls(x, core::command_mode::atomic, 0);
+  call({block, std::move(line),
+        x.writes ? call_access::updates_alone : call_access::reads,
+        std::move(x.keys), false, messages, std::move(sources)},
+       std::move(checked));
 }
 
 bool keyspace_client::can_watch(const std::vector<std::string>& keys) const {

@@ -24,6 +24,9 @@ struct procedure_call {
   key_group keys;
   /// A read that a nearby replica of a linearizable keyspace may serve.
   bool may_be_stale = false;
+  /// As in `pending_call`.
+  call_messages messages = call_messages::none;
+  std::vector<call_source> sources{};
 };
 
 /// What `keyspace_client::watch` has seen.
@@ -141,6 +144,10 @@ public:
   }
   /// Replies with an array of replies, or nil if a watched key has changed.
   void call_atomically(atomic_calls x, reply_to done) const;
+  /// The same as one `call` in a linearizable keyspace, for keys that are not
+  /// scattered. Needs `feature::pipelined_blocks`.
+  void call_block(atomic_calls x, call_messages messages,
+                  std::vector<call_source> sources, reply_to done) const;
   /// False if the keys must be in one slot, and are not.
   bool can_watch(const std::vector<std::string>& keys) const;
   void watch(const std::vector<std::string>& keys,

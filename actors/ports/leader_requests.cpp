@@ -36,15 +36,28 @@ void on_leader_response(keyspace_host& host, call_lane& first,
 
 } // namespace
 
+size_t leader_requests::add_sources(const pending_call& x, call_lane& from) {
+  size_t bytes = 0;
+  for (const auto& source : x.sources)
+    if (!source.is_new && !from.must_send_sources)
+      from.omits_sources = true;
+    else if (sources_.emplace(source.name, source.text.get()).second)
+      bytes += source.text->size();
+  return bytes;
+}
+
 void leader_requests::add(call_lane& from, bool may_share) {
   const auto& first = *from.calls.first();
   request own;
   own.lanes.push_back(from);
+  from.omits_sources = false;
   for (const auto* x = &first; x != nullptr; x = x->next) {
     for (const auto& argument : x->arguments)
       own.bytes += argument.size() + 1;
     if (x != &first && own.bytes > max_pipeline_request_bytes)
       break;
+    if (!x->sources.empty())
+      own.bytes += add_sources(*x, from);
     ++own.calls;
     own.writes = own.writes || x->writes();
     own.may_be_stale = own.may_be_stale && x->may_be_stale;
@@ -88,7 +101,11 @@ void leader_requests::flush() {
 
 void leader_requests::send(const request& x) {
   auto& lane = *x.lanes.first();
-  auto& lines = std::get<core::command_list>(operation_).commands;
+  auto& list = std::get<core::command_list>(operation_);
+  for (const auto& [name, text] : sources_)
+    list.sources.emplace_back(name, *text);
+  sources_.clear();
+  auto& lines = list.commands;
   lines.resize(x.calls);
   auto swap_arguments = [&] {
     for_each_sent_call(&lane,
@@ -100,6 +117,7 @@ void leader_requests::send(const request& x) {
   core::append_operation(operation_, buffer_);
   // The leader may stop early, and the rest must then be sent again.
   swap_arguments();
+  list.sources.clear();
   const auto& first = *lane.calls.first();
   auto op = first.scope.at_leader(
     first.key, {core::shared_bytes::take(buffer_), first.slot}, x.writes);

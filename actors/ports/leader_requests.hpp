@@ -6,6 +6,7 @@
 #include "covey/actors/ports/call_pipeline.hpp"
 #include "covey/core/linearizable/operation.hpp"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -44,12 +45,16 @@ private:
 
   /// Adds a request of one lane to the open request of its group.
   void join(const request& own);
+  /// Chooses the sources that `x` brings along, and returns their size.
+  size_t add_sources(const pending_call& x, call_lane& from);
   void send(const request& x);
 
   keyspace_host& host_;
   bool shares_ = false;
   std::vector<request> open_;
   core::flat_table<size_t> positions_;
+  /// Of the request that `add` is about to send, by name.
+  std::map<std::string_view, const std::string*> sources_;
   // Reused to avoid allocations.
   core::operation operation_;
   std::string buffer_;

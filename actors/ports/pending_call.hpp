@@ -5,8 +5,10 @@
 #include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace covey {
 
@@ -23,6 +25,25 @@ enum class call_access : uint8_t {
   /// May share a request with other updates of the key, its first argument.
   updates,
   updates_alone,
+};
+
+/// What a call to a partition's leader publishes. One that may publish follows
+/// all earlier calls of its connection, also those for other partitions.
+enum class call_messages : uint8_t {
+  none,
+  some,
+  /// It has no key, and does nothing else. It replies nil if the leader has not
+  /// published its message, which the caller must then do.
+  only,
+};
+
+/// A text, such as a script, that a call names instead of carrying. The leader
+/// gets it only if it may lack it.
+struct call_source {
+  std::string name;
+  std::shared_ptr<const std::string> text;
+  /// No leader has probably got it yet.
+  bool is_new = false;
 };
 
 /// The caller owns it, and keeps it in place until `finish` or
@@ -49,6 +70,9 @@ struct pending_call {
   call_access access = call_access::reads;
   /// A read that a nearby replica of a linearizable keyspace may serve.
   bool may_be_stale = false;
+  /// Both only in a linearizable keyspace.
+  call_messages messages = call_messages::none;
+  std::vector<call_source> sources;
 
   // The keyspace client sets the rest.
   bool has_leader = false;

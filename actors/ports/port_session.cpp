@@ -94,7 +94,7 @@ void port_session::start_commands() {
   auto has_time = true;
   while (has_time && !flags_->closing && start_next(input_, replies_))
     has_time = slicer_.has_time_after(std::exchange(is_short_step, false));
-  flush_commands();
+  flush_commands(replies_);
   pumping_ = false;
   if (!has_time)
     pump();

@@ -111,7 +111,7 @@ protected:
   /// if none can start now. It may set `is_short_step`.
   virtual bool start_next(core::byte_queue& input, reply_queue& replies) = 0;
   /// Follows each run of `start_next` calls.
-  virtual void flush_commands() {}
+  virtual void flush_commands(reply_queue& /*replies*/) {}
   virtual input_state state_of_input() const = 0;
   /// The memory that the protocol holds for this client.
   virtual size_t protocol_bytes() const = 0;

@@ -22,6 +22,10 @@ public:
 
   /// Adds a command that holds `argument_bytes`, and returns its number.
   uint64_t open(size_t argument_bytes);
+  /// The number that `open` returns next.
+  uint64_t end() const {
+    return first_ + slots_.size();
+  }
   /// `write(std::string&)` appends the reply of that command to its argument.
   /// Returns whether the output has grown.
   template <class Write>

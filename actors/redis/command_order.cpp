@@ -1,5 +1,6 @@
 #include "covey/actors/redis/command_order.hpp"
 
+#include "covey/actors/redis/partition_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
 
@@ -7,8 +8,11 @@ namespace covey::redis {
 
 namespace {
 
-/// A replica may run these back to back, each up to its time limit.
+/// Each has a copy of its source, and a replica of a leaderless keyspace may
+/// run them back to back, each up to its time limit.
 constexpr size_t max_scripts_in_flight = 16;
+/// A message that travels with writes is stored in the log with their results.
+constexpr size_t max_pipelined_message_bytes = 64 << 10;
 
 constexpr uint32_t runs_alone_flags
   = flag::exclusive | flag::blocking | flag::spans_workers;
@@ -25,11 +29,15 @@ bool command_order::may_start(const redis_request& request,
   keyspace.select(scope_of(host_, connection_.client));
   if (connection_.multi.is_open() && !spec.has(flag::runs_queue))
     return true;
+  if (spec.has(flag::runs_queue) && is_pipelined_block(host_, connection_))
+    return join_pipeline(claim);
   if (spec.has(runs_alone_flags))
     return replies.empty();
   if (spec.has(flag::publishes))
-    return may_publish(replies);
-  claim.is_script = spec.has(flag::script);
+    return may_publish(request, replies, claim);
+  claim.is_script = spec.has(flag::script)
+                    && !(host_.may_use(core::feature::named_scripts)
+                         && keyspace.is_linearizable());
   if (claim.is_script && scripts_ >= max_scripts_in_flight)
     return false;
   if (!request.is_valid())
@@ -53,22 +61,34 @@ bool command_order::may_start(const redis_request& request,
   return keyspace.order().may_start(claim.keys);
 }
 
-bool command_order::may_publish(const reply_queue& replies) const {
-  // A subscriber must be able to read the writes that precede the message, and
-  // a client gets each reply before its own next message.
-  return replies.empty()
-         || (first_publisher_ <= replies.first()
-             && replies.bytes() < core::client_memory::small_bytes
-             && !host_.pubsub().subscriptions().contains(
-               connection_.client.id));
+bool command_order::join_pipeline(command_claim& claim) const {
+  claim.joins_pipeline = true;
+  claim.keys = {key_order::rule::by_leader};
+  return connection_.keyspace.order().may_start(claim.keys);
+}
+
+bool command_order::may_publish(const redis_request& request,
+                                const reply_queue& replies,
+                                command_claim& claim) const {
+  if (replies.empty())
+    return true;
+  // A client gets each reply before its own next message.
+  if (host_.pubsub().subscriptions().contains(connection_.client.id))
+    return false;
+  if (first_publisher_ <= replies.first())
+    return replies.bytes() < core::client_memory::small_bytes;
+  // A subscriber must be able to read the writes that precede the message.
+  return request.is_valid()
+         && request.arguments[2].size() <= max_pipelined_message_bytes
+         && connection_.keyspace.is_linearizable() && join_pipeline(claim);
 }
 
 void command_order::begin(uint64_t number, const core::command_spec& spec,
                           const command_claim& claim) {
   scripts_ += claim.is_script ? 1 : 0;
-  if (!spec.has(flag::publishes))
+  if (!spec.has(flag::publishes) || claim.joins_pipeline)
     first_publisher_ = number + 1;
-  if (spec.has(runs_alone_flags))
+  if (spec.has(runs_alone_flags) && !claim.joins_pipeline)
     alone_ = number;
   connection_.keyspace.order().begin(claim.keys);
 }

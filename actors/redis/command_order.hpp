@@ -12,7 +12,10 @@ namespace covey::redis {
 /// What a running command keeps others from doing.
 struct command_claim {
   key_order::claim keys;
+  /// It counts toward the limit of scripts in flight.
   bool is_script = false;
+  /// It is an EXEC or a PUBLISH that travels with the calls before it.
+  bool joins_pipeline = false;
   /// Set if the command is one procedure call, unless it runs alone.
   std::optional<call_access> access;
   /// It has an `access`, and `is_single_key_call` holds.
@@ -44,13 +47,15 @@ public:
   }
 
 private:
-  bool may_publish(const reply_queue& replies) const;
+  bool may_publish(const redis_request& request, const reply_queue& replies,
+                   command_claim& claim) const;
+  bool join_pipeline(command_claim& claim) const;
 
   redis_host& host_;
   connection_state& connection_;
   /// The number of a command that runs alone.
   std::optional<uint64_t> alone_;
-  /// All commands from this number on are PUBLISH or SPUBLISH.
+  /// All commands from this number on publish a message without a leader.
   uint64_t first_publisher_ = 0;
   size_t scripts_ = 0;
 };

@@ -88,6 +88,7 @@ void command_slots::release(running_command& x) {
   if (x.summary.capacity() > max_reused_line_bytes)
     std::string{}.swap(x.summary);
   x.summary.clear();
+  x.early_replies.clear();
   trim_for_reuse(x.arguments);
   commands.release(x);
 }

@@ -30,6 +30,11 @@ struct running_command final : pending_call, core::pool_slot {
   std::weak_ptr<port_session> session;
   /// The position of the reply in the session's output.
   uint64_t number = 0;
+  /// MULTI and the commands that it queues end at once, and have no position of
+  /// their own. Their replies go out with that of the next command.
+  bool replies_early = false;
+  /// Those that precede this command's.
+  std::string early_replies;
   started_command started;
   command_claim claim;
   /// The keyspace client refers to this object.

@@ -19,12 +19,12 @@ void known_scripts::remember(const std::string& sha,
   ++node_.scripts_version;
 }
 
-const std::string* known_scripts::find(const std::string& sha) {
+known_scripts::script* known_scripts::find(const std::string& sha) {
   refresh();
   if (auto i = found_.find(sha); i != found_.end())
-    return i->second.get();
+    return &i->second;
   auto source = node_.scripts.lock()->find(sha);
-  return source ? found_.emplace(sha, std::move(source)).first->second.get()
+  return source ? &found_.emplace(sha, script{std::move(source)}).first->second
                 : nullptr;
 }
 

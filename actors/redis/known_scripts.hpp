@@ -13,6 +13,12 @@ namespace covey::redis {
 /// known script takes no lock. The first lookup after a change counts as a use.
 class known_scripts {
 public:
+  struct script {
+    core::script_cache::source_ptr source;
+    /// A call has named it to a leader since the node's cache last changed.
+    bool was_named = false;
+  };
+
   explicit known_scripts(shared_port_state& node) : node_(node) {}
 
   /// For SCRIPT LOAD. False if there is no room.
@@ -21,14 +27,14 @@ public:
   /// For EVAL.
   void remember(const std::string& sha, const std::string& source);
   /// Null if unknown; valid until the next call.
-  const std::string* find(const std::string& sha);
+  script* find(const std::string& sha);
   void clear();
   /// Forgets outdated lookups, and so releases scripts that were removed.
   void refresh();
 
 private:
   shared_port_state& node_;
-  std::unordered_map<std::string, core::script_cache::source_ptr> found_;
+  std::unordered_map<std::string, script> found_;
   uint64_t version_ = 0;
 };
 

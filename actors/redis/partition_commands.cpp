@@ -3,7 +3,7 @@
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
 
-#include <deque>
+#include <algorithm>
 
 namespace covey::redis {
 
@@ -13,6 +13,8 @@ using core::reply;
 
 /// Of the replies that the gateway provides, and of the distinct scripts.
 constexpr size_t max_bytes_at_gateway = 32 << 20;
+/// A larger transaction would be alone in its request anyway.
+constexpr size_t max_pipelined_block_bytes = 1 << 20;
 constexpr const char* too_large_at_gateway
   = "its scripts are too large, or its replies; split the transaction";
 
@@ -100,6 +102,8 @@ struct sent_command {
   size_t calls = 1;
 };
 
+using deferred_commands = std::vector<std::pair<size_t, redis_request>>;
+
 /// An EXEC that is ready for the leader, except for the replies that other
 /// workers contribute to.
 struct prepared_exec {
@@ -111,29 +115,18 @@ struct prepared_exec {
   size_t bytes = 0;
   /// The commands in `body`.
   std::vector<sent_command> sent;
-  /// With their positions. Of a PUBLISH, only the receivers are counted.
-  std::deque<std::pair<size_t, redis_request>> deferred;
+  /// Both are only for a block that joins the connection's pipeline.
+  call_messages messages = call_messages::none;
+  std::vector<call_source> sources;
+  /// With their positions, in reverse order. They run before the others.
+  deferred_commands deferred;
+  /// Likewise, but their receivers are counted after the commit.
+  deferred_commands publishers;
   /// The next deferred command starts when both its predecessor has replied and
   /// the call that started it has returned.
   int awaited = 0;
   reply_to done;
 };
-
-void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
-  keyspace_client keyspace{host, scope_of(host, *exec->client)};
-  keyspace.call_atomically(std::move(exec->body), [exec](reply x) {
-    if (x.what != reply::kind::array)
-      return exec->done(x.is_error() ? std::move(x) : reply::null_array());
-    size_t next = 0;
-    for (const auto& [position, divided, calls] : exec->sent) {
-      auto& first = x.items.at(std::exchange(next, next + calls));
-      if (auto& to = exec->replies[position]; to.what == reply::kind::nil)
-        to = divided != nullptr ? join_replies(*divided, &first, calls)
-                                : std::move(first);
-    }
-    exec->done(reply::array(std::move(exec->replies)));
-  });
-}
 
 /// Stores a reply that the leader does not provide.
 void keep_reply(prepared_exec& exec, size_t position, reply x) {
@@ -141,23 +134,25 @@ void keep_reply(prepared_exec& exec, size_t position, reply x) {
   exec.replies[position] = std::move(x);
 }
 
+using exec_ptr = std::shared_ptr<prepared_exec>;
+using exec_step = void (*)(redis_host&, const exec_ptr&);
+
 /// Runs in time slices, because matching patterns can be slow.
-void run_deferred(redis_host& host,
-                  const std::shared_ptr<prepared_exec>& exec) {
+void run_deferred(redis_host& host, const exec_ptr& exec, exec_step then) {
   while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
     if (!host.slicer().has_time())
       return host.slicer().run(
-        [&host, exec, trace = host.traces().current_id()] {
+        [&host, exec, then, trace = host.traces().current_id()] {
           request_traces::scope traced{host.traces(), trace};
-          run_deferred(host, exec);
+          run_deferred(host, exec, then);
         });
-    auto [position, request] = std::move(exec->deferred.front());
-    exec->deferred.pop_front();
+    auto [position, request] = std::move(exec->deferred.back());
+    exec->deferred.pop_back();
     exec->awaited = 2;
-    auto keep = [&host, exec, i = position](reply x) {
+    auto keep = [&host, exec, then, i = position](reply x) {
       keep_reply(*exec, i, std::move(x));
       if (--exec->awaited == 0)
-        run_deferred(host, exec);
+        run_deferred(host, exec, then);
     };
     auto& [arguments, spec] = request;
     if (spec->has(flag::publishes))
@@ -168,12 +163,84 @@ void run_deferred(redis_host& host,
     if (--exec->awaited > 0)
       return;
   }
+  then(host, exec);
+}
+
+reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
+  return [&host, exec](reply x) {
+    if (x.what != reply::kind::array)
+      return exec->done(x.is_error() ? std::move(x) : reply::null_array());
+    size_t next = 0;
+    for (const auto& [position, divided, calls] : exec->sent) {
+      auto& first = x.items.at(std::exchange(next, next + calls));
+      exec->replies[position] = divided != nullptr
+                                  ? join_replies(*divided, &first, calls)
+                                  : std::move(first);
+    }
+    exec->bytes = 0;
+    exec->deferred.swap(exec->publishers);
+    run_deferred(host, exec, [](redis_host&, const exec_ptr& ended) {
+      ended->done(reply::array(std::move(ended->replies)));
+    });
+  };
+}
+
+void send_alone(redis_host& host, const exec_ptr& exec) {
   if (exec->bytes > max_bytes_at_gateway)
     return exec->done(discarded(too_large_at_gateway));
-  send_exec(host, exec);
+  keyspace_client keyspace{host, scope_of(host, *exec->client)};
+  keyspace.call_atomically(std::move(exec->body), finisher_of_exec(host, exec));
+}
+
+/// Adds the command at `position`, which `goes_to_leader`, to the body.
+void add_for_leader(const redis_call& call, size_t position,
+                    redis_request& request, sent_scripts& scripts,
+                    prepared_exec& exec) {
+  auto& [arguments, spec] = request;
+  auto& body = exec.body;
+  if (spec->has(flag::publishes))
+    exec.publishers.emplace_back(position,
+                                 std::vector{arguments[0], arguments[1]});
+  if (spec->has(flag::publishes | flag::script))
+    exec.messages = call_messages::some;
+  auto reference = scripts.share(*spec, arguments, body.calls);
+  auto sources = exec.sources.size();
+  if (reference == 0)
+    exec.replies[position] = prepare_for_leader(
+      call, *spec, arguments, call.joins_pipeline ? &exec.sources : nullptr);
+  if (exec.replies[position].is_error())
+    return scripts.forget_last();
+  if (spec->has(flag::script))
+    exec.bytes += sources < exec.sources.size()
+                    ? exec.sources.back().text->size()
+                    : arguments[1].size();
+  body.references.push_back(reference);
+  exec.sent.push_back({position});
+  if (body.keys.is_scattered())
+    body.call_keys.push_back(first_key_of(request));
+  body.calls.push_back(std::move(arguments));
 }
 
 } // namespace
+
+bool is_pipelined_block(const redis_host& host,
+                        const connection_state& connection) {
+  if (!connection.multi.is_open()
+      || connection.multi.bytes() > max_pipelined_block_bytes
+      || !host.may_use(core::feature::pipelined_blocks))
+    return false;
+  auto keys = connection.keyspace.group_keys();
+  for (const auto& [key, token] : connection.watched.tokens)
+    keys.add(key);
+  for (const auto& x : connection.multi.requests()) {
+    if (x.spec->has(flag::exclusive | flag::spans_workers))
+      return false;
+    x.spec->for_each_key(x.arguments, [&keys](std::string_view key) {
+      keys.add(key);
+    });
+  }
+  return keys.has_leader() && !keys.is_scattered();
+}
 
 void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
                     const watched_keys& watched) {
@@ -187,10 +254,12 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
     return;
   }
   auto exec = std::make_shared<prepared_exec>();
-  auto& replies = exec->replies;
-  replies.resize(requests.size());
+  exec->replies.resize(requests.size());
+  exec->sent.reserve(requests.size());
   auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
-  auto& bytes = exec->bytes;
+  body.calls.reserve(requests.size());
+  body.references.reserve(requests.size());
+  const auto& bytes = exec->bytes;
   sent_scripts scripts;
   for (size_t i = 0; i < requests.size() && bytes <= max_bytes_at_gateway;
        ++i) {
@@ -214,27 +283,19 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
       body.references.resize(body.calls.size());
       continue;
     }
-    if (spec->has(flag::publishes))
-      exec->deferred.emplace_back(i, std::vector{arguments[0], arguments[1]});
-    auto reference = scripts.share(*spec, arguments, body.calls);
-    if (reference == 0)
-      replies[i] = prepare_for_leader(call, *spec, arguments);
-    if (replies[i].is_error()) {
-      scripts.forget_last();
-      continue;
-    }
-    bytes += spec->has(flag::script) ? arguments[1].size() : 0;
-    body.references.push_back(reference);
-    exec->sent.push_back({i});
-    if (keys.is_scattered())
-      body.call_keys.push_back(first_key_of(requests[i]));
-    body.calls.push_back(std::move(arguments));
+    add_for_leader(call, i, requests[i], scripts, *exec);
   }
   if (bytes > max_bytes_at_gateway)
     return call.done(discarded(too_large_at_gateway));
   exec->done = std::move(call.done);
   exec->client = call.connection->shared_client();
-  run_deferred(call.host, exec);
+  std::reverse(exec->deferred.begin(), exec->deferred.end());
+  std::reverse(exec->publishers.begin(), exec->publishers.end());
+  if (!call.joins_pipeline)
+    return run_deferred(call.host, exec, send_alone);
+  call.connection->keyspace.call_block(std::move(body), exec->messages,
+                                       std::move(exec->sources),
+                                       finisher_of_exec(call.host, exec));
 }
 
 } // namespace covey::redis

@@ -101,16 +101,43 @@ void unsubscribe(redis_call& call) {
   });
 }
 
+void publish_now(redis_host& host, publication x, reply_to done) {
+  host.pubsub().publish(std::move(x), [done = std::move(done)](int64_t count) {
+    done(reply::integer(count));
+  });
+}
+
+/// The message travels to the leader with the calls before it, and returns with
+/// their replies. If it does not return, it is published all the same.
+void publish_with_calls(redis_call& call, publication x) {
+  const auto& keyspace = call.connection->keyspace;
+  keyspace.call(
+    {procedure_for(*call.spec), std::move(call.arguments), call_access::reads,
+     keyspace.group_keys(), false, call_messages::only},
+    [&host = call.host, x = std::move(x),
+     done = std::move(call.done)](reply result) mutable {
+      if (result.is_error())
+        done(std::move(result));
+      else if (result.what == reply::kind::nil)
+        publish_now(host, std::move(x), std::move(done));
+      else
+        count_receivers(host, x.keyspace,
+                        {x.message.channel, {}, x.message.is_sharded},
+                        std::move(done));
+    });
+}
+
 template <bool IsSharded>
 void publish(redis_call& call) {
   auto& xs = call.arguments;
   if (is_long_channel(xs[1]))
     return call.done(reply::error(long_channel));
-  call.host.pubsub().publish({core::keyspace_id(selected_keyspace(call)),
-                              {std::move(xs[1]), std::move(xs[2]), IsSharded}},
-                             [done = std::move(call.done)](int64_t count) {
-                               done(reply::integer(count));
-                             });
+  auto keyspace = core::keyspace_id(selected_keyspace(call));
+  if (call.joins_pipeline)
+    return publish_with_calls(call, {keyspace, {xs[1], xs[2], IsSharded}});
+  publish_now(call.host,
+              {keyspace, {std::move(xs[1]), std::move(xs[2]), IsSharded}},
+              std::move(call.done));
 }
 
 /// The leader does not know the subscribers.

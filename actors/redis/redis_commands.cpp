@@ -21,19 +21,6 @@ namespace {
 
 using core::reply;
 
-/// `spec` is a row of `redis_commands`.
-const core::procedure& procedure_for(const core::command_spec& spec) {
-  static const auto& rows = redis_commands().rows();
-  static const auto all = [] {
-    std::vector<core::procedure> result;
-    result.reserve(rows.size());
-    for (const auto& x : rows)
-      result.push_back(core::procedure_of(x));
-    return result;
-  }();
-  return all.at(static_cast<size_t>(&spec - rows.data()));
-}
-
 void call_procedure(redis_call& call, const keyspace_client& keyspace,
                     call_access access) {
   const auto& spec = *call.spec;
@@ -53,7 +40,7 @@ void call_procedure(redis_call& call, const keyspace_client& keyspace,
   if (spec.has(flag::blocking))
     return call.host.blocked().run(call, x.keys);
   if (spec.has(flag::script))
-    if (auto error = prepare_for_leader(call, spec, call.arguments);
+    if (auto error = prepare_for_leader(call, spec, call.arguments, &x.sources);
         error.is_error())
       return call.done(std::move(error));
   x.arguments = std::move(call.arguments);
@@ -98,6 +85,18 @@ reply check_key_sizes(const redis_call& call) {
 }
 
 } // namespace
+
+const core::procedure& procedure_for(const core::command_spec& spec) {
+  static const auto& rows = redis_commands().rows();
+  static const auto all = [] {
+    std::vector<core::procedure> result;
+    result.reserve(rows.size());
+    for (const auto& x : rows)
+      result.push_back(core::procedure_of(x));
+    return result;
+  }();
+  return all.at(static_cast<size_t>(&spec - rows.data()));
+}
 
 redis_request::redis_request(std::vector<std::string> line) {
   swap_line(line);
@@ -222,15 +221,26 @@ std::optional<reply> merge_refusal(redis_host& host, size_t database,
 }
 
 reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
-                         std::vector<std::string>& arguments) {
+                         std::vector<std::string>& arguments,
+                         std::vector<call_source>* sources) {
   if (!spec.has(flag::script))
     return {};
-  if (!resolve_script(spec, arguments, call.host, call.client))
+  call_source named;
+  auto may_name
+    = sources != nullptr && call.host.may_use(core::feature::named_scripts);
+  if (!resolve_script(spec, arguments, call.host, call.client,
+                      may_name ? &named : nullptr))
     return reply::error(no_such_script);
-  auto may_flush = call.client.rights->has(core::keyspace_right::admin,
-                                           call.client.database);
-  arguments.front()
-    = spec.writes && !may_flush ? eval_without_flush : spec.single_key_form;
+  auto is_named = may_name && named.text != nullptr;
+  if (is_named)
+    sources->push_back(std::move(named));
+  if (!spec.writes)
+    arguments.front() = is_named ? "evalsha_ro" : "eval_ro";
+  else if (call.client.rights->has(core::keyspace_right::admin,
+                                   call.client.database))
+    arguments.front() = is_named ? "evalsha" : "eval";
+  else
+    arguments.front() = is_named ? evalsha_without_flush : eval_without_flush;
   return {};
 }
 

@@ -72,6 +72,8 @@ struct redis_call {
   reply_to done;
   /// Null if another command, such as EXEC, has started this one.
   connection_state* connection = nullptr;
+  /// As in `command_claim`.
+  bool joins_pipeline = false;
   /// Set by `run_command`.
   const core::command_spec* spec = nullptr;
 
@@ -112,11 +114,15 @@ bool can_be_merged(const core::command_spec& spec,
 std::optional<core::reply> merge_refusal(redis_host& host, size_t database,
                                          const redis_request& request);
 
-/// Replaces a script's SHA-1 by its source, and restricts the script to the
-/// rights of the client of `call`. Returns an error, or nil.
+/// Gives a script the form in which it travels, and restricts it to the rights
+/// of the client of `call`. A call in a pipeline has `sources`, and can leave
+/// the script's source there. Returns an error, or nil.
 core::reply prepare_for_leader(const redis_call& call,
                                const core::command_spec& spec,
-                               std::vector<std::string>& arguments);
+                               std::vector<std::string>& arguments,
+                               std::vector<call_source>* sources);
+/// `spec` is a row of `redis_commands`.
+const core::procedure& procedure_for(const core::command_spec& spec);
 
 /// Whether `access_of` alone decides how a valid request runs, because it has
 /// exactly one key and needs no preparation.

@@ -163,8 +163,11 @@ bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
   return true;
 }
 
-void redis_session::flush_commands() {
+void redis_session::flush_commands(reply_queue& replies) {
   state_->keyspace.flush();
+  // The client may wait for these before it sends EXEC.
+  if (!early_replies_.empty())
+    finish(replies.open(0), no_reply(), {}, std::exchange(early_replies_, {}));
 }
 
 bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
@@ -201,7 +204,8 @@ void redis_session::refuse(std::string why, reply_queue& replies) {
   host_.monitor().statistics.count_error(why);
   auto number = replies.open(0);
   order_.skip(number);
-  finish(number, reply::error(std::move(why)));
+  finish(number, reply::error(std::move(why)), {},
+         std::exchange(early_replies_, {}));
 }
 
 void redis_session::start(command_claim& claim, reply_queue& replies) {
@@ -211,8 +215,15 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
   auto bytes = std::exchange(parsed_bytes_, 0);
   auto& command = host_.slots().commands.take(host_);
   command.session = weak_from_this();
-  command.number = replies.open(
-    bytes + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0));
+  command.replies_early
+    = state_->multi.is_open() ? !spec.has(flag::no_queue) : &spec == &multi_;
+  command.number
+    = command.replies_early
+        ? replies.end()
+        : replies.open(
+          bytes + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0));
+  if (!command.replies_early && !early_replies_.empty())
+    command.early_replies.swap(early_replies_);
   command.claim = std::move(claim);
   command.is_call = false;
   state_->active_us = host_.now_us();
@@ -304,7 +315,7 @@ void redis_session::run(redis_request& request, running_command& command) {
       found->end(x);
   };
   run_command(spec, {host_, state_->client, std::move(request.arguments), done,
-                     state_.get()});
+                     state_.get(), command.claim.joins_pipeline});
 }
 
 void redis_session::end_command(running_command& command, const reply& x,
@@ -319,15 +330,25 @@ void redis_session::end_command(running_command& command, const reply& x,
     accounts_.count(command, state_->client, cost, now_us);
   }
   order_.end(number, command.claim);
+  auto is_early = command.replies_early;
+  auto earlier = std::move(command.early_replies);
   host_.slots().release(command);
-  finish(number, x, text);
+  if (!is_early)
+    return finish(number, x, text, earlier);
+  if (x.is_error())
+    ++activity().failed;
+  if (!is_no_reply(x))
+    write_reply(x, state_->client.protocol, early_replies_);
 }
 
 void redis_session::finish(uint64_t number, const reply& x,
-                           std::optional<std::string_view> text) {
+                           std::optional<std::string_view> text,
+                           std::string_view earlier) {
   if (x.is_error())
     ++activity().failed;
   complete(number, [&](std::string& out) {
+    if (!earlier.empty())
+      out += earlier;
     if (text)
       write_text(x.what, *text, out);
     else if (!is_no_reply(x))

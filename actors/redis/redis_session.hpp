@@ -57,7 +57,7 @@ private:
                 std::function<void()> on_output);
 
   bool start_next(core::byte_queue& input, reply_queue& replies) override;
-  void flush_commands() override;
+  void flush_commands(reply_queue& replies) override;
   input_state state_of_input() const override;
   size_t protocol_bytes() const override;
   bool must_keep_reading() const override;
@@ -78,10 +78,11 @@ private:
                                        bool is_valid);
   void run(redis_request& request, running_command& command);
   void finish(uint64_t number, const core::reply& x,
-              std::optional<std::string_view> text = {});
+              std::optional<std::string_view> text, std::string_view earlier);
 
   redis_host& host_;
   std::shared_ptr<connection_state> state_;
+  const core::command_spec& multi_ = *redis_commands().find("multi");
   core::resp_parser::limits limits_;
   core::resp_parser parser_;
   /// Of the command that is being parsed, or is in `held_`.
@@ -89,6 +90,9 @@ private:
   /// Read and not started yet, or else only memory for the next command.
   redis_request held_;
   bool is_holding_ = false;
+  /// As in `running_command`, until the next command takes them. Empty between
+  /// runs of `start_next`.
+  std::string early_replies_;
   command_order order_{host_, *state_};
   rate_pause pause_{*this};
   command_accounts accounts_{host_};

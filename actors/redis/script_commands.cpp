@@ -140,6 +140,8 @@ void add_script_commands(command_rows& out) {
   add("eval", flag::write, "eval");
   add("evalsha", flag::write | flag::by_hash, "eval");
   add(eval_without_flush, flag::write | flag::hidden, "eval");
+  add(evalsha_without_flush, flag::write | flag::by_hash | flag::hidden,
+      "eval");
   add("eval_ro", flag::read, "eval_ro");
   add("evalsha_ro", flag::by_hash, "eval_ro");
   out.emplace_back("script", -2, flag::ordered | flag::about_scripts, script);

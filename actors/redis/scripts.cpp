@@ -3,6 +3,7 @@
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
@@ -119,23 +120,42 @@ void use_released_kinds(reply& x) {
     use_released_kinds(item);
 }
 
+/// The source that the current pipeline has brought for this SHA-1.
+std::optional<std::string_view> source_in_request(core::database& db,
+                                                  std::string_view sha) {
+  if (const auto* sources = db.notes().sources)
+    for (const auto& [name, text] : *sources)
+      if (name == sha)
+        return text;
+  return std::nullopt;
+}
+
 } // namespace
 
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments, redis_host& host,
-                    const redis_client& client) {
+                    const redis_client& client, call_source* named) {
   auto is_hash = spec.has(flag::by_hash);
   auto sha = is_hash ? core::lower(arguments[1]) : network::sha1(arguments[1]);
   if (!is_hash)
     host.scripts().remember(sha, arguments[1]);
-  else if (const auto* source = host.scripts().find(sha))
-    arguments[1] = *source;
-  else
+  auto* known = host.scripts().find(sha);
+  if (is_hash && known == nullptr)
     return false;
+  if (named != nullptr && known != nullptr
+      && known->source->size() >= core::min_shared_argument_bytes) {
+    *named = {sha, known->source, !std::exchange(known->was_named, true)};
+    std::string{sha}.swap(arguments[1]);
+    core::attach_rights(arguments[1], *client.rights, client.database);
+  } else {
+    if (is_hash)
+      arguments[1] = *known->source;
+    if (core::checks_rights(arguments[1]))
+      core::attach_rights(arguments[1], *client.rights, client.database);
+  }
   if (auto* trace = host.traces().current();
       trace != nullptr && trace->script.empty())
     trace->script = std::move(sha);
-  core::attach_rights(arguments[1], *client.rights, client.database);
   return true;
 }
 
@@ -174,12 +194,26 @@ reply run_script_on_rows(core::database& db,
                          const std::vector<std::string>& arguments) {
   if (const auto* error = key_count_error(arguments))
     return reply::error(error);
+  const auto& spec = *redis_commands().find(arguments.front());
+  std::optional<std::string_view> source = arguments[1];
+  const core::script_header* known = nullptr;
+  std::string_view sha;
+  if (spec.has(flag::by_hash)) {
+    // The rights of its user may follow.
+    sha = source->substr(0, source->find('\n'));
+    known = header_of_compiled_script(sha);
+    source = known != nullptr ? "" : source_in_request(db, sha);
+  }
+  if (!source) {
+    db.fail(core::operation_status::lacks_source, no_such_script);
+    return {};
+  }
   reply_limits of_reply;
   // As in Redis, a script without a header is exempt once it has written.
-  auto header = core::read_script_header(arguments[1]);
+  auto header = known != nullptr ? *known : core::read_script_header(*source);
   db.notes().is_draining = header.allows_oom;
   auto run = [&db, &of_reply, has_header = header.size != 0,
-              may_flush = arguments.front() != eval_without_flush](
+              may_flush = !spec.has(flag::hidden)](
                const std::vector<std::string>& line, bool reads_only) {
     if (!may_flush && core::lower(line.front()) == "flushdb")
       return reply::error(
@@ -199,11 +233,13 @@ reply run_script_on_rows(core::database& db,
     meter->begin_script();
   auto outcome
     = run_lua({arguments,
-               !redis_commands().find(arguments.front())->writes,
+               !spec.writes,
                {max_row_script_bytes, max_unmetered_script_us, meter},
                db.next_command_context().random,
                run,
-               of_reply});
+               of_reply,
+               sha,
+               *source});
   db.notes().is_draining = false;
   if (outcome.exceeded_limit && meter != nullptr)
     core::obey(meter->check(), db);

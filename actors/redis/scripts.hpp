@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/ports/pending_call.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
@@ -14,8 +15,9 @@ struct redis_client;
 
 class redis_host;
 
-/// The internal form of EVAL for a user who may not run FLUSHDB.
+/// The internal forms of EVAL and EVALSHA for a user who may not run FLUSHDB.
 inline constexpr std::string_view eval_without_flush = "eval|no-flush";
+inline constexpr std::string_view evalsha_without_flush = "evalsha|no-flush";
 
 /// Runs "eval" or "eval_ro" in a leaderless keyspace. The script may use only
 /// its one declared key. If it exceeds a limit, the value stays unchanged.
@@ -28,17 +30,19 @@ inline constexpr const char* no_such_script
 /// The error for the number of keys in a script's command line, or null.
 const char* key_count_error(const std::vector<std::string>& arguments);
 
-/// Runs "eval" or "eval_ro" in a linearizable keyspace. The script may use any
-/// key of the partition. If it exceeds a limit, the database fails.
+/// Runs a script in a linearizable keyspace. The script may use any key of the
+/// partition. The database fails if it exceeds a limit, or if only its SHA-1
+/// has arrived and this thread has not compiled it.
 core::reply run_script_on_rows(core::database& db,
                                const std::vector<std::string>& arguments);
 
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
 /// source, and attaches the client's rights. Notes the SHA-1 in the current
-/// trace. Returns false if the SHA-1 is unknown.
+/// trace. Returns false if the SHA-1 is unknown. With `named`, a long script
+/// goes there, and `arguments` gets its SHA-1.
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments, redis_host& host,
-                    const redis_client& client);
+                    const redis_client& client, call_source* named = nullptr);
 
 /// Adds every command that runs at the data, including scripts.
 void register_procedures(core::procedure_table& table);

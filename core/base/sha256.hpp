@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -19,6 +20,21 @@ inline std::string_view view_of(const sha256_digest& x) {
 /// Hashes the concatenation of `parts`.
 sha256_digest sha256(std::initializer_list<std::string_view> parts);
 sha256_digest hmac_sha256(std::string_view key, std::string_view message);
+
+/// A key with its two padded blocks hashed, which saves that for each message.
+class hmac_sha256_key {
+public:
+  explicit hmac_sha256_key(std::string_view key = {});
+
+  sha256_digest sign(std::string_view message) const;
+
+private:
+  /// The state of the hash after one block.
+  using state = std::array<uint32_t, 8>;
+
+  state inner_{};
+  state outer_{};
+};
 
 /// Both return lowercase hexadecimal digits.
 hex_sha256 hex_of_sha256(const sha256_digest& x);

@@ -82,6 +82,9 @@ struct batch {
   /// The sender can read `batch_response::times`. Releases 0.4 and 0.5 ignore
   /// this flag, and release 0.3 must not get it.
   bool wants_times = false;
+  /// The leader need not wait for its log. It gives the status `deferred` to an
+  /// item that would have to. Releases 0.4 and 0.5 ignore this flag, too.
+  bool is_plain_read = false;
 };
 
 struct batch_response {

@@ -51,8 +51,10 @@ batch_router::route::queue_for(const routed_request& x) {
     kind = x.is_bulk ? traffic::stale_bulk : traffic::stale;
   else if (x.is_bulk)
     kind = traffic::bulk;
-  else if (has_mode(x.item.operation.view(), command_mode::interrupt))
-    kind = traffic::interrupt;
+  else if (x.awaits_log)
+    kind = has_mode(x.item.operation.view(), command_mode::interrupt)
+             ? traffic::interrupt
+             : traffic::awaiting_read;
   return queues[static_cast<size_t>(kind)];
 }
 
@@ -60,6 +62,7 @@ void batch_router::submit(const partition_id& partition, routed_request x,
                           uint64_t now_ms) {
   auto& r = routes_[partition];
   r.last_request_ms = now_ms;
+  x.awaits_log = x.writes || !is_plain_read(x.item.operation.view());
   r.queue_for(x).push_back(std::move(x));
   if (active_.insert(partition).second) {
     r.since_ms = now_ms;
@@ -172,6 +175,7 @@ void batch_router::finish(route& r, lane& l, const batch_response& response) {
       continue;
     x.has_met_lock = result.status == operation_status::locked;
     x.may_be_stale = false;
+    x.awaits_log |= result.status == operation_status::deferred && !l.replica;
     if (x.has_met_lock)
       r.parked.push_back(std::move(x));
     else if (result.status == operation_status::deferred && !needs_caller(x))
@@ -415,8 +419,8 @@ batch_router::take_batches(uint64_t now_ms) {
     for (auto kind : {traffic::stale, traffic::stale_bulk})
       fill_stale(partition, r, kind, now_ms);
     if (r.leader)
-      for (auto kind :
-           {traffic::read, traffic::write, traffic::interrupt, traffic::bulk})
+      for (auto kind : {traffic::read, traffic::awaiting_read, traffic::write,
+                        traffic::interrupt, traffic::bulk})
         fill(r, kind, std::nullopt, now_ms);
     for (size_t i = 0; i < r.lanes.size(); ++i) {
       auto& l = r.lanes[i];
@@ -428,6 +432,7 @@ batch_router::take_batches(uint64_t now_ms) {
       batch x{partition, static_cast<uint8_t>(i), l.number, i % 2 == 1, {}};
       x.may_be_stale = l.replica.has_value();
       x.is_bulk = l.kind >= traffic::bulk;
+      x.is_plain_read = !l.replica && !l.requests.front().awaits_log;
       for (const auto& request : l.requests)
         add_to_batch(x.items, request.item);
       add_to_batch(outgoing_, {*to, std::move(x)});

@@ -28,6 +28,9 @@ struct routed_request {
   /// must go to the leader.
   bool may_be_stale = false;
   bool is_bulk = false;
+  /// The router sets it for a read that must wait for the leader's log. Such
+  /// reads have their own lanes, so that they do not delay the others.
+  bool awaits_log = false;
 };
 
 struct routed_completion {
@@ -128,13 +131,14 @@ private:
   /// Requests of different kinds share neither a queue nor a batch.
   enum class traffic : uint8_t {
     read,
+    awaiting_read,
     write,
     interrupt,
     stale,
     bulk,
     stale_bulk
   };
-  static constexpr size_t traffic_kinds = 6;
+  static constexpr size_t traffic_kinds = 7;
 
   struct lane {
     batch_number number;

@@ -28,7 +28,7 @@ operation_result without_reply(operation_result x, bool has_codes) {
 
 executor::executor(row_reader& stored, const executor_options& options,
                    uint64_t term, uint64_t last_index)
-  : options_(options), rows_(stored, now_ms()),
+  : options_(options), rows_(stored, now_ms(), options.planted),
     retries_(rows_, options.request_retention_ms, now_ms(), last_index),
     sweeper_(rows_), splits_(rows_, retries_,
                              {options.now_us, options.split_page_bytes,
@@ -60,7 +60,7 @@ operation_result executor::run_step(operation x, execution_context& context) {
 bool executor::run_item(const batch& x, const batch_item& item,
                         execution_context& context, std::string& results) {
   auto is_remembered
-    = item.request
+    = item.request && !reads_applied_rows_
       && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
   if (is_remembered)
     if (auto known = retries_.find_request(item.request)) {
@@ -77,6 +77,10 @@ bool executor::run_item(const batch& x, const batch_item& item,
   }
   std::string expanded;
   auto bytes = expand_sources(x.items, item, expanded);
+  if (reads_applied_rows_ && !is_plain_read(bytes)) {
+    write_result(out, {operation_status::deferred, {}, {}});
+    return true;
+  }
   auto& locks = rows_.notes().locks;
   if (locks.is_in_use())
     locks.begin_operation(hash64(bytes, context.sender), context.sender,
@@ -112,25 +116,7 @@ bool executor::run_item(const batch& x, const batch_item& item,
   return true;
 }
 
-std::optional<std::string> executor::run(const uuid& sender, const batch& x,
-                                         execution_context context) {
-  auto is_remembered
-    = x.writes
-      && !is_planted(options_.planted, raft::planted_bug::forget_replies);
-  if (is_remembered) {
-    auto last = retries_.last_batch(sender, x);
-    if (x.number < last.number
-        || (x.number == last.number && last.results.empty()))
-      return std::nullopt;
-    if (x.number == last.number)
-      return std::move(last.results);
-  }
-  context.sender_boot = x.number.run;
-  evictor_.follow(context);
-  splits_.follow(context);
-  if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
-    context.end_slot += std::exchange(context.frozen_slots, 0);
-
+std::string executor::run_items(const batch& x, execution_context& context) {
   auto timed_until_us = options_.now_us();
   auto end_us = timed_until_us + options_.batch_us;
   runner_.begin_batch(timed_until_us);
@@ -140,7 +126,8 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     runner_.timer.begin_item();
     auto is_last = !run_item(x, item, context, results)
                    || &item == &x.items.back()
-                   || results.size() >= options_.batch_bytes || is_entry_full();
+                   || results.size() >= options_.batch_bytes || is_entry_full()
+                   || rows_.stored().has_missed();
     // One reading of the clock both times the items and limits the batch. Small
     // items share a reading, unless the load of their keys is sampled.
     auto is_exact = is_last || context.split.limits.is_automatic
@@ -161,6 +148,37 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     std::string{}.swap(result_.events);
   }
   rows_.notes().locks.end_batch();
+  return results;
+}
+
+std::optional<std::string> executor::run(const uuid& sender, const batch& x,
+                                         execution_context context) {
+  reads_applied_rows_ = false;
+  auto is_remembered
+    = x.writes
+      && !is_planted(options_.planted, raft::planted_bug::forget_replies);
+  if (is_remembered) {
+    auto last = retries_.last_batch(sender, x);
+    if (x.number < last.number
+        || (x.number == last.number && last.results.empty()))
+      return std::nullopt;
+    if (x.number == last.number)
+      return std::move(last.results);
+  }
+  context.sender_boot = x.number.run;
+  evictor_.follow(context);
+  splits_.follow(context);
+  if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
+    context.end_slot += std::exchange(context.frozen_slots, 0);
+  if (x.is_plain_read && context.may_read_applied_rows
+      && rows_.may_read_applied_rows()) {
+    reads_applied_rows_ = true;
+    rows_.read_applied_rows(true);
+    auto results = run_items(x, context);
+    rows_.read_applied_rows(false);
+    return results;
+  }
+  auto results = run_items(x, context);
   if (is_remembered && !results.empty())
     retries_.remember_batch(sender, x,
                             kept_results_.empty() ? results : kept_results_);

@@ -30,10 +30,19 @@ public:
 
   /// Returns the encoded results of at least the first item, or nothing if the
   /// sender has moved on or given up long ago. The caller must not reveal them
-  /// before the open entry is committed and its leadership is confirmed. They
-  /// are empty if the context's meter has postponed the first operation.
+  /// before its leadership is confirmed, nor, unless `has_read_applied_rows`,
+  /// before the open entry is committed. They are empty if the context's meter
+  /// has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
+  /// Of the last `run`.
+  bool has_read_applied_rows() const {
+    return reads_applied_rows_;
+  }
+  /// Whether the next batch of plain reads can, if its context allows it.
+  bool may_read_applied_rows() const {
+    return rows_.may_read_applied_rows();
+  }
   /// Of the last `run`. A batch whose results were remembered took no time.
   execution_times take_times() {
     return runner_.timer.take();
@@ -113,6 +122,7 @@ private:
                           const split_settings& split) const;
   /// A step of a transaction, a split or a merge.
   operation_result run_step(operation x, execution_context& context);
+  std::string run_items(const batch& x, execution_context& context);
   /// Returns false if the operation was postponed.
   bool run_item(const batch& x, const batch_item& item,
                 execution_context& context, std::string& results);
@@ -129,6 +139,7 @@ private:
   /// Of the current item. The next one reuses its memory.
   operation_result result_;
   size_t owed_chores_ = 0;
+  bool reads_applied_rows_ = false;
   /// Not empty: the results of the batch for a retry, without its last reply.
   std::string kept_results_;
 };

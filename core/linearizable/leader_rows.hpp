@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/linearizable/applied_view.hpp"
 #include "covey/core/linearizable/feed/feed_log.hpp"
 #include "covey/core/linearizable/snapshot_pins.hpp"
 #include "covey/core/raft/log.hpp"
@@ -17,18 +18,30 @@ class leader_rows {
 public:
   /// `stored` has every earlier entry applied, and outlives this object.
   /// `now_ms` is monotonic.
-  leader_rows(row_reader& stored, uint64_t now_ms);
+  leader_rows(row_reader& stored, uint64_t now_ms,
+              raft::planted_bug planted = raft::planted_bug::none);
   leader_rows(const leader_rows&) = delete;
   leader_rows& operator=(const leader_rows&) = delete;
 
   /// Runs `f(database&)`, and keeps its changes unless the database has failed.
   template <class F>
   void atomically(const execution_context& context, F f) {
-    database db{overlay_, totals_, context, notes_};
+    database db{*seen_rows_, totals_, context, notes_};
     if (damaged_)
       db.fail_damaged();
     f(db);
     finish(db);
+  }
+  bool may_read_applied_rows() const {
+    return applied_.is_usable();
+  }
+  /// While this is on, operations see only the applied rows.
+  void read_applied_rows(bool is_on);
+  /// Call it at the end of an operation. It defers one on the applied rows that
+  /// changes a row, or depends on a pending write.
+  void check_plain_read(database& db) {
+    if (seen_rows_ == &applied_)
+      defer_unless_independent(db);
   }
   /// For bookkeeping rows, which no limit applies to.
   row_reader& reader() {
@@ -52,6 +65,8 @@ public:
   }
   /// Not during `atomically`.
   void set_totals(const partition_totals& x) {
+    if (x.generation != totals_.generation)
+      applied_.block();
     totals_ = x;
     totals_changed_ = true;
   }
@@ -119,6 +134,7 @@ private:
   /// Returns the effects of `rows`, which stay in the overlay until `index` is
   /// applied.
   std::string seal_rows(std::vector<row> rows, uint64_t index);
+  void defer_unless_independent(database& db);
   void finish(database& db);
   void keep(database& db);
   /// The open entry may grow to `limit` bytes.
@@ -128,7 +144,11 @@ private:
   void mark_open(row x);
   void note_garbage(std::string_view prefix);
 
+  raft::planted_bug planted_;
   row_layer overlay_;
+  applied_view applied_{overlay_, planted_};
+  /// One of those two.
+  row_reader* seen_rows_ = &overlay_;
   partition_totals totals_;
   bool totals_changed_ = false;
   bool damaged_ = false;

@@ -163,6 +163,8 @@ struct operation_writer {
       put(x.commands, x.references);
     put(x.waiter);
     put(x.default_ttl_ms);
+    if (!x.sources.empty())
+      put(x.sources);
   }
   void put(const command_lines& lines,
            const std::vector<uint32_t>& references) const {
@@ -224,6 +226,9 @@ struct operation_reader {
     get(x.commands, x.references);
     get(x.waiter);
     get(x.default_ttl_ms);
+    x.sources.clear();
+    if (x.mode == command_mode::pipeline && in.ok() && in.remaining() > 0)
+      get(x.sources);
   }
   void get(command_lines& lines, std::vector<uint32_t>& references) const {
     references.clear();
@@ -356,6 +361,11 @@ bool transaction::writes() const {
   waiter_ = in.varint();
   // The default TTL is unused, too.
   in.varint();
+  sources_.clear();
+  for (auto left = in.done() ? 0 : in.varint(); left > 0 && in.ok(); --left) {
+    auto name = in.bytes();
+    sources_.emplace_back(name, in.bytes());
+  }
   return in.done();
 }
 
@@ -410,6 +420,19 @@ bool is_split_operation(std::string_view encoded) {
 
 bool is_transaction_step(std::string_view encoded) {
   return !encoded.empty() && encoded[0] == 9;
+}
+
+bool is_plain_read(std::string_view encoded) {
+  if (is_command_list(encoded))
+    return has_mode(encoded, command_mode::pipeline)
+           || has_mode(encoded, command_mode::atomic);
+  if (encoded.empty() || (encoded[0] != 2 && encoded[0] != 8))
+    return !encoded.empty() && encoded[0] == 1;
+  // A `range_request` begins with a `page_request`.
+  byte_reader in{encoded.substr(1)};
+  page_request page;
+  operation_reader{in}.get(page);
+  return page.snapshot == 0;
 }
 
 std::optional<operation> decode_operation(std::string_view bytes) {

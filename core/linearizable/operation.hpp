@@ -25,7 +25,8 @@ struct watched_key {
 /// DO NOT REORDER: the numbers travel.
 enum class command_mode : uint8_t {
   /// Each command is atomic by itself. The result is an array of replies, which
-  /// is shorter than the list, but not empty, if the leader has stopped early.
+  /// is shorter than the list if the leader has stopped early. It is empty only
+  /// if the first command needs one of the `sources` that the list lacks.
   pipeline = 0,
   /// The result is an array of replies, or nil if a watched key has changed.
   atomic = 1,
@@ -42,6 +43,10 @@ enum class command_mode : uint8_t {
 /// A first argument of this size, such as a script, is sent only once.
 inline constexpr size_t min_shared_argument_bytes = 256;
 
+/// A call of a pipeline with this name has one argument: an encoded
+/// `command_list` in the mode `atomic`. Needs `feature::pipelined_blocks`.
+inline constexpr std::string_view block_call = "|block";
+
 /// Calls of procedures. The result is an encoded `reply`.
 struct command_list {
   command_mode mode = command_mode::pipeline;
@@ -55,6 +60,9 @@ struct command_list {
   /// Empty, or one for each command: 0, or 1 plus the index of an earlier
   /// command whose first argument stands for this command's empty one.
   std::vector<uint32_t> references{};
+  /// Only in a `pipeline`: names that its commands use, and the texts that they
+  /// stand for. Needs `feature::named_scripts`.
+  std::vector<std::pair<std::string, std::string>> sources{};
 };
 
 /// An encoded `command_list` in the mode `pipeline`, as views of its bytes.
@@ -69,6 +77,9 @@ public:
   }
   uint64_t waiter() const {
     return waiter_;
+  }
+  const source_list& sources() const {
+    return sources_;
   }
   /// Whether the command's first argument is that of an earlier command.
   bool is_reference(size_t index) const {
@@ -87,6 +98,7 @@ private:
 
   std::vector<std::string_view> words_;
   std::vector<line> lines_;
+  source_list sources_;
   uint64_t waiter_ = 0;
 };
 
@@ -195,6 +207,9 @@ bool has_mode(std::string_view encoded, command_mode mode);
 /// Whether it is an `export_request` or `import_request`.
 bool is_split_operation(std::string_view encoded);
 bool is_transaction_step(std::string_view encoded);
+/// For an operation that does not write: whether it may run on the applied
+/// rows, because it reads keys and leaves nothing behind at the leader.
+bool is_plain_read(std::string_view encoded);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);

@@ -145,6 +145,7 @@ void operation_runner::run_into(operation_result& out,
     if (meter != nullptr)
       obey(meter->end_operation(), db);
     limit_result(db, out.bytes.size() - start);
+    rows_.check_plain_read(db);
     out.status = db.status();
     if (out.status != operation_status::ok) {
       auto [status, text] = take_failure(db, rows_.stored(), was_readable);
@@ -208,6 +209,8 @@ std::string operation_runner::run_atomic(database& db, command_list& x) const {
     if (auto* meter = db.context().meter)
       obey(meter->hold(replies.size()), db);
   };
+  if (!x.watched.empty())
+    require_pending_writes(db);
   for (const auto& watched : x.watched) {
     if (x.mode == command_mode::watch) {
       append_bulk(watch_token(db, term_, watched.key), replies);
@@ -223,6 +226,17 @@ std::string operation_runner::run_atomic(database& db, command_list& x) const {
   }
   defer_if_overtaking(db, x);
   return encode_array(count, replies);
+}
+
+void operation_runner::call_in_pipeline(database& db, std::string& replies) {
+  if (line_.front() != block_call)
+    options_.procedures->call_on_rows(db, line_, replies);
+  else if (line_.size() == 2 && decode_into(commands_, line_[1])
+           && commands_.mode == command_mode::atomic
+           && !has_empty_command(commands_))
+    replies += run_atomic(db, commands_);
+  else
+    db.fail(operation_status::invalid, "malformed operation");
 }
 
 void operation_runner::run_pipeline(execution_context& context,
@@ -250,7 +264,7 @@ void operation_runner::run_pipeline(execution_context& context,
       [&](database& db) {
         if (pipeline_.is_reference(count))
           count_shared_argument(db, line_);
-        options_.procedures->call_on_rows(db, line_, replies);
+        call_in_pipeline(db, replies);
         limit_result(db, replies.size() - start);
         if (!db.notes().takes.empty())
           defer_if_overtaking(db, x);
@@ -263,6 +277,8 @@ void operation_runner::run_pipeline(execution_context& context,
       continue;
     auto text = replies.substr(start);
     replies.resize(start);
+    if (out.status == operation_status::lacks_source)
+      break;
     auto runs_later = out.status == operation_status::postponed
                       || out.status == operation_status::deferred
                       || out.status == operation_status::locked;
@@ -390,12 +406,15 @@ bool operation_runner::run_encoded(std::string_view bytes,
     return x.has_value();
   }
   auto is_valid = true;
-  if (pipeline_.decode(bytes))
+  if (pipeline_.decode(bytes)) {
+    rows_.notes().sources = &pipeline_.sources();
     run_pipeline(context, out);
-  else if (decode_into(commands_, bytes) && !has_empty_command(commands_))
+    rows_.notes().sources = nullptr;
+  } else if (decode_into(commands_, bytes) && !has_empty_command(commands_)) {
     out = run_commands(commands_, context);
-  else
+  } else {
     is_valid = false;
+  }
   decoded_bytes_ += bytes.size();
   if (bytes.size() > max_reused_bytes || decoded_bytes_ > max_decoded_bytes) {
     commands_ = {};

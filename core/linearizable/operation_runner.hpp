@@ -64,7 +64,7 @@ public:
   bool must_stop(size_t result_bytes) {
     return result_bytes >= options_.batch_bytes
            || rows_.open_bytes() >= options_.batch_bytes
-           || recent_us(false) >= batch_end_us_;
+           || rows_.stored().has_missed() || recent_us(false) >= batch_end_us_;
   }
   /// Overwrites `out`, and reuses its memory. False if the operation is
   /// malformed.
@@ -101,6 +101,8 @@ private:
             std::string& replies) const;
   operation_result run_operation(operation x, execution_context& context);
   operation_result run_commands(command_list& x, execution_context& context);
+  /// Runs `line_`, which is a call of `pipeline_`.
+  void call_in_pipeline(database& db, std::string& replies);
   /// Runs `pipeline_`.
   void run_pipeline(execution_context& context, operation_result& out);
   /// For a `page_request` or `range_request`.

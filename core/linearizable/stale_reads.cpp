@@ -57,7 +57,9 @@ uint64_t stale_executor::settled_ms(row_reader& stored, uint64_t current_ms) {
   constexpr size_t max_intents = 4096;
   while (!intents_.empty() && !stored.get(intents_.back()))
     intents_.pop_back();
-  if (!intents_.empty())
+  if (stored.failed())
+    intents_ms_ = 0;
+  if (!intents_.empty() || stored.failed())
     return settled_ms_;
   settled_ms_ = std::max(settled_ms_, intents_ms_);
   stored.scan(row_key::intents, prefix_end(std::string{row_key::intents}),
@@ -66,8 +68,9 @@ uint64_t stale_executor::settled_ms(row_reader& stored, uint64_t current_ms) {
                 return intents_.size() < max_intents;
               });
   // An incomplete list proves nothing.
-  intents_ms_ = intents_.size() < max_intents ? current_ms : 0;
-  if (intents_.empty())
+  intents_ms_
+    = intents_.size() < max_intents && !stored.failed() ? current_ms : 0;
+  if (intents_.empty() && !stored.failed())
     settled_ms_ = current_ms;
   return settled_ms_;
 }
@@ -80,6 +83,9 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   };
   auto now_us = options_.now_us();
   leader_rows rows{stored, now_us / 1000};
+  // The protocol's notes must not be reset for totals that are unknown.
+  if (stored.has_missed())
+    return {};
   context.is_stale = true;
   context.logs_expiry = false;
   owned_range range{rows};

@@ -58,6 +58,10 @@ enum class planted_bug : uint8_t {
   ignore_staleness,
   stale_read_ignores_range,
   ignore_majority_age,
+  skip_pending_key,
+  skip_pending_tombstone,
+  skip_pending_range,
+  skip_pending_expiry,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
   // The test's follower reads a new partition before it has finished the old

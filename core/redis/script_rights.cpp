@@ -10,10 +10,13 @@ constexpr std::string_view rights_comment = "\n-- covey rights: ";
 
 } // namespace
 
+bool checks_rights(std::string_view source) {
+  return source.find("acl_check_cmd") != std::string_view::npos;
+}
+
 void attach_rights(std::string& source, const client_rights& rights,
                    size_t database) {
-  if (!rights.may().is_unrestricted()
-      && source.find("acl_check_cmd") != std::string::npos)
+  if (!rights.may().is_unrestricted())
     source.append(rights_comment)
       .append(std::to_string(rights.met_needs(database)));
 }

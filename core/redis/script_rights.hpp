@@ -8,7 +8,10 @@
 
 namespace covey::core {
 
-/// Changes only the scripts of restricted users that name the function.
+/// Whether the script names the function.
+bool checks_rights(std::string_view source);
+
+/// Appends the rights of a restricted user to a script, or to its SHA-1.
 void attach_rights(std::string& source, const client_rights& rights,
                    size_t database);
 

@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <utility>
 
 namespace covey::network {
 
@@ -61,17 +62,17 @@ byte_stream::byte_stream(caf::io::network::default_multiplexer& loop,
 }
 
 void byte_stream::start(const manager_ptr& manager) {
-  if (reader_) {
-    // The loop may not have carried out yet that we stop: then it goes on.
-    event_handler::activate();
-    return;
-  }
-  reader_ = manager;
+  // The loop may not have carried out yet that we stop: then it goes on.
+  auto was_reading = reader_ != nullptr;
+  if (!was_reading)
+    reader_ = manager;
   event_handler::activate();
+  has_unseen_input_
+    = session_ && !shaking_hands_ && session_->has_buffered_input();
   // Not at once: our caller is the manager, which a failure would re-enter.
-  if (shaking_hands_)
+  if (has_unseen_input_ || (shaking_hands_ && !was_reading))
     want_writable(true);
-  else
+  if (!was_reading)
     flush();
 }
 
@@ -155,7 +156,7 @@ void byte_stream::abort() {
 
 void byte_stream::stop() {
   auto guard = reader_;
-  keeps_reader_ = false;
+  keeps_reader_ = has_unseen_input_ = false;
   passivate();
   // The loop reports removals only of what it had begun to watch.
   if ((eventbf() & caf::io::network::input_mask) == 0)
@@ -172,7 +173,11 @@ void byte_stream::handle_event(operation op) {
     return;
   }
   if (op == operation::write) {
-    write_some();
+    auto guard = writer_;
+    if (std::exchange(has_unseen_input_, false) && state_.writing)
+      read_some();
+    else
+      write_some();
     return;
   }
   if (write_waits_for_read_) {
@@ -213,6 +218,8 @@ void byte_stream::shake_hands() {
       break;
   }
   shaking_hands_ = false;
+  if (session_)
+    session_->read_ahead();
   want_writable(false);
   if (on_.established)
     on_.established(session_ ? session_->peer() : core::transport_identity{});
@@ -222,14 +229,18 @@ void byte_stream::shake_hands() {
 void byte_stream::read_some() {
   auto guard = reader_;
   size_t taken = 0;
+  has_unseen_input_ = false;
+  if (session_)
+    session_->resume_socket();
   while (reader_) {
-    // What TLS holds back does not show on the socket.
-    if (taken >= bytes_per_event
-        && (!session_ || session_->pending() < least_ - received_))
+    if (taken >= bytes_per_event && !session_)
       return;
+    // What TLS has buffered does not show on the socket, and must be read now.
+    if (taken >= bytes_per_event)
+      session_->pause_socket();
     size_t moved = 0;
     auto limit = least_ == most_ ? sized_ahead_bytes : ahead_bytes;
-    auto ahead = !session_ && most_ - received_ < limit;
+    auto ahead = most_ - received_ < limit;
     switch (ahead ? read_ahead(limit, moved) : read_wanted(moved)) {
       case io_step::wants_read:
         return;
@@ -247,7 +258,7 @@ void byte_stream::read_some() {
     }
     taken += moved;
     // The socket is empty: asking it again would only say so.
-    if (ahead && moved < limit)
+    if (session_ ? session_->is_drained() : ahead && moved < limit)
       return;
   }
 }

@@ -126,6 +126,9 @@ private:
   bool overfull_ = false;
   /// TLS cannot send before it has received something.
   bool write_waits_for_read_ = false;
+  /// Reading has been resumed while TLS holds input that the socket does not
+  /// show. It is read once the socket is writable.
+  bool has_unseen_input_ = false;
 };
 
 } // namespace covey::network

@@ -29,7 +29,9 @@ void block_sigpipe() {
 /// Errors that another connection left behind would be taken for ours.
 void prepare() {
   block_sigpipe();
-  ERR_clear_error();
+  // Clearing costs far more than looking, even if there is nothing to clear.
+  if (ERR_peek_error() != 0)
+    ERR_clear_error();
   errno = 0;
 }
 
@@ -81,8 +83,32 @@ io_step tls_session::write(const void* bytes, size_t size, size_t& moved) {
   return result_of(SSL_write_ex(ssl_.get(), bytes, size, &moved));
 }
 
-size_t tls_session::pending() const {
-  return static_cast<size_t>(SSL_pending(ssl_.get()));
+long tls_session::watch_socket(
+  BIO* socket, int what, const char* /*bytes*/, size_t size, int /*number*/,
+  long /*long_number*/, int result,
+  // NOLINTNEXTLINE(readability-non-const-parameter)
+  size_t* moved) {
+  if ((what & ~BIO_CB_RETURN) != BIO_CB_READ)
+    return result;
+  auto* self = reinterpret_cast<tls_session*>(BIO_get_callback_arg(socket));
+  if (what != BIO_CB_READ) {
+    self->is_socket_paused_ = result > 0 && *moved < size;
+  } else if (self->is_socket_paused_) {
+    BIO_set_retry_read(socket);
+    return -1;
+  }
+  return result;
+}
+
+void tls_session::read_ahead() {
+  SSL_set_read_ahead(ssl_.get(), 1);
+  auto* socket = SSL_get_rbio(ssl_.get());
+  BIO_set_callback_arg(socket, reinterpret_cast<char*>(this));
+  BIO_set_callback_ex(socket, watch_socket);
+}
+
+bool tls_session::has_buffered_input() const {
+  return SSL_has_pending(ssl_.get()) == 1;
 }
 
 void tls_session::allow_unannounced_end() {

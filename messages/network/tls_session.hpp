@@ -35,8 +35,23 @@ public:
   /// Moves at most `size` bytes, at least one if done, and says how many.
   io_step read(void* buffer, size_t size, size_t& moved);
   io_step write(const void* bytes, size_t size, size_t& moved);
-  /// Bytes that were received and can be read without the socket.
-  size_t pending() const;
+  /// From now on one system call reads all records that have arrived. After a
+  /// call that has emptied the socket, `read` uses only what is buffered until
+  /// `resume_socket`. The handshake must be over, and the session must not
+  /// move.
+  void read_ahead();
+  void resume_socket() {
+    is_socket_paused_ = false;
+  }
+  void pause_socket() {
+    is_socket_paused_ = true;
+  }
+  /// Whether bytes were received and not read. The socket does not show them.
+  bool has_buffered_input() const;
+  /// Whether `read` would certainly want to wait for the socket.
+  bool is_drained() const {
+    return is_socket_paused_ && !has_buffered_input();
+  }
   /// The peer may end its output without saying so in TLS. Only for protocols
   /// that notice a truncated message themselves.
   void allow_unannounced_end();
@@ -56,10 +71,15 @@ public:
   bool allows_plaintext = false;
 
 private:
+  /// OpenSSL calls it before and after each use of the socket.
+  static long watch_socket(BIO* socket, int what, const char* bytes,
+                           size_t size, int number, long long_number,
+                           int result, size_t* moved);
   io_step result_of(int code);
 
   ssl_ptr ssl_;
   std::string reason_;
+  bool is_socket_paused_ = false;
 };
 
 } // namespace covey::network

@@ -3,12 +3,16 @@
 #include "covey/core/base/check.hpp"
 #include "covey/core/runs/compaction_policy.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 namespace covey::storage {
 
 namespace {
+
+/// A larger memtable would take too long to write out when the node stops.
+constexpr uint64_t max_borrowing_bytes = 64 << 20;
 
 /// The newest version of each row of two memtables, within a range.
 template <bool IsBackwards>
@@ -110,16 +114,27 @@ status scan_merged(buffered_range<IsBackwards> buffered, session& table,
 
 status row_view::get(session& table, std::string_view key, std::string& buffer,
                      std::string_view& value) const {
+  auto hashed = with_hash(key);
+  auto row = find_in_memory(hashed, buffer);
+  if (!row)
+    return get_from_table(table, hashed, value);
+  value = row->value;
+  return row->deleted ? status::not_found : status::ok;
+}
+
+std::optional<packed_row> row_view::find_in_memory(const hashed_key& key,
+                                                   std::string& buffer) const {
   auto row = active_->find(key, snapshot_);
   if (!row && frozen_)
     row = frozen_->find(key, memtable::uncommitted);
   if (!row && cache_->find(key, buffer))
-    row = packed_row{key, buffer, buffer.empty()};
-  if (row) {
-    value = row->value;
-    return row->deleted ? status::not_found : status::ok;
-  }
-  auto result = table.get(partition_rows_table, key, value);
+    row = packed_row{key.bytes, buffer, buffer.empty()};
+  return row;
+}
+
+status row_view::get_from_table(session& table, const hashed_key& key,
+                                std::string_view& value) const {
+  auto result = table.get(partition_rows_table, key.bytes, value);
   if (result == status::not_found)
     cache_->keep(key, "", era_);
   else if (result == status::ok && !value.empty())
@@ -140,9 +155,24 @@ status row_view::scan_backwards(session& table, std::string_view from,
                            table, visit);
 }
 
-row_buffer::row_buffer(uint64_t memtable_bytes, size_t cache_bytes)
-  : limit_(memtable_bytes), active_(std::make_shared<memtable>(limit_)),
-    cache_(std::make_shared<shared_row_cache>(cache_bytes)) {}
+row_buffer::row_buffer(uint64_t memtable_bytes,
+                       std::shared_ptr<row_memory> node)
+  : node_(std::move(node)), min_limit_(memtable_bytes), limit_(memtable_bytes),
+    active_(std::make_shared<memtable>(limit_)),
+    cache_(std::make_shared<shared_row_cache>(node_)) {}
+
+row_buffer::~row_buffer() {
+  cache_->close();
+  node_->resize_memtable(reported_bytes_, 0);
+}
+
+void row_buffer::share_memory() {
+  auto bytes = active_->bytes();
+  if (bytes != reported_bytes_)
+    node_->resize_memtable(std::exchange(reported_bytes_, bytes), bytes);
+  limit_ = std::max(min_limit_,
+                    std::min(node_->memtable_room(bytes), max_borrowing_bytes));
+}
 
 row_view row_buffer::view() const {
   row_view result;
@@ -163,7 +193,8 @@ write_pace row_buffer::pace() const {
 
 void row_buffer::freeze() {
   COVEY_CHECK(frozen_ == nullptr);
-  frozen_ = std::exchange(active_, std::make_shared<memtable>(limit_));
+  auto expected_bytes = std::clamp(2 * active_->bytes(), min_limit_, limit_);
+  frozen_ = std::exchange(active_, std::make_shared<memtable>(expected_bytes));
   era_ = cache_->begin_era();
 }
 

@@ -20,6 +20,12 @@ public:
   /// `value` is valid until `buffer`, the session or this view is used again.
   status get(session& table, std::string_view key, std::string& buffer,
              std::string_view& value) const;
+  /// The two steps of `get`. The first returns nothing if only the table can
+  /// tell, and an absent row as a deleted one.
+  std::optional<packed_row> find_in_memory(const hashed_key& key,
+                                           std::string& buffer) const;
+  status get_from_table(session& table, const hashed_key& key,
+                        std::string_view& value) const;
   /// As `session::scan`, but `to` is not empty.
   status scan(session& table, std::string_view from, std::string_view to,
               const visitor& visit) const;
@@ -42,7 +48,16 @@ private:
 /// writes.
 class row_buffer {
 public:
-  row_buffer(uint64_t memtable_bytes, size_t cache_bytes);
+  /// The memtable may always have `memtable_bytes`, and more while the other
+  /// hosts of the `node` leave room.
+  row_buffer(uint64_t memtable_bytes, std::shared_ptr<row_memory> node);
+  /// For a host that shares nothing.
+  row_buffer(uint64_t memtable_bytes, size_t cache_bytes)
+    : row_buffer(memtable_bytes,
+                 std::make_shared<row_memory>(0, cache_bytes, 1)) {}
+  ~row_buffer();
+  row_buffer(const row_buffer&) = delete;
+  row_buffer& operator=(const row_buffer&) = delete;
 
   void write(const packed_row& row) {
     active_->write(row);
@@ -52,6 +67,9 @@ public:
   }
   row_view view() const;
 
+  /// Tells the other hosts the size of the memtable, and adapts the limit to
+  /// theirs.
+  void share_memory();
   bool is_full() const {
     return active_->bytes() >= limit_;
   }
@@ -77,7 +95,11 @@ public:
   }
 
 private:
+  std::shared_ptr<row_memory> node_;
+  uint64_t min_limit_;
   uint64_t limit_;
+  /// The size of `active_`, as the node knows it.
+  uint64_t reported_bytes_ = 0;
   std::shared_ptr<memtable> active_;
   std::shared_ptr<const memtable> frozen_;
   std::shared_ptr<shared_row_cache> cache_;

@@ -2,36 +2,46 @@
 
 namespace covey::storage {
 
-bool shared_row_cache::find(std::string_view key, std::string& value) const {
-  std::lock_guard<std::mutex> lock{mutex_};
-  auto found = rows_.find(key);
+shared_row_cache::shared_row_cache(std::shared_ptr<row_memory> node)
+  : node_(std::move(node)) {
+  node_->forget_stopped_hosts();
+}
+
+bool shared_row_cache::find(const hashed_key& key, std::string& value) const {
+  auto& [mutex, rows] = node_->stripe_of(key.hash);
+  std::lock_guard<std::mutex> lock{mutex};
+  auto found = rows.find(key);
   if (found)
     value = *found;
   return found.has_value();
 }
 
-void shared_row_cache::keep(std::string_view key, std::string_view value,
+void shared_row_cache::keep(const hashed_key& key, std::string_view value,
                             uint64_t era) {
-  std::lock_guard<std::mutex> lock{mutex_};
+  auto& [mutex, rows] = node_->stripe_of(key.hash);
+  // If a write-out begins after this check, it refreshes the row later.
+  std::lock_guard<std::mutex> lock{mutex};
   if (era == era_)
-    rows_.keep(key, value);
-}
-
-uint64_t shared_row_cache::begin_era() {
-  std::lock_guard<std::mutex> lock{mutex_};
-  return ++era_;
+    rows.keep(key, value);
 }
 
 void shared_row_cache::refresh(const packed_row& row) {
-  std::lock_guard<std::mutex> lock{mutex_};
-  if (!rows_.find(row.key))
+  auto key = with_hash(row.key);
+  auto& [mutex, rows] = node_->stripe_of(key.hash);
+  std::lock_guard<std::mutex> lock{mutex};
+  if (!rows.find(key))
     return;
   if (row.deleted)
-    rows_.keep(row.key, "");
+    rows.keep(key, "");
   else if (row.value.empty())
-    rows_.forget(row.key);
+    rows.forget(row.key);
   else
-    rows_.keep(row.key, row.value);
+    rows.keep(key, row.value);
+}
+
+void shared_row_cache::close() {
+  begin_era();
+  node_->note_stopped_host();
 }
 
 } // namespace covey::storage

@@ -9,11 +9,12 @@
 #include "covey/actors/redis/lua/lua_struct.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/script_header.hpp"
 #include "covey/messages/network/digest.hpp"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 
 namespace covey::redis {
@@ -94,6 +95,10 @@ public:
   /// Null, with the reason in `error`, if the source does not compile.
   const script* compile(const std::string& source, size_t max_bytes,
                         std::string& error);
+  const script* find_by_hash(std::string_view sha) const {
+    auto i = by_hash_.find(sha);
+    return i != by_hash_.end() ? &i->second : nullptr;
+  }
   script_outcome run(const script_request& request);
 
   /// Releases what the last script has left. False if the state must go.
@@ -103,7 +108,7 @@ public:
     client_ = {};
     return !has_run_out_of_memory_
            && sandbox_.stopped() == lua_sandbox::stop_reason::none
-           && scripts_.size() <= max_compiled_scripts
+           && scripts_.size() + by_hash_.size() <= max_compiled_scripts
            && source_bytes_ <= max_compiled_source_bytes
            && sandbox_.bytes() <= max_idle_heap_bytes()
            && sandbox_.largest_block() <= max_idle_block_bytes;
@@ -120,6 +125,10 @@ private:
     return lua_cpcall(lua_, trampoline, &f);
   }
 
+  /// Nothing, with the reason in `error`, if the source does not compile.
+  std::optional<script> load(std::string_view source, std::string& error);
+  const script* compile_by_hash(const script_request& request,
+                                std::string& error);
   int call(const script& x, const script_request& request);
   script_outcome failure(int code, const script_request& request);
 
@@ -127,8 +136,9 @@ private:
   script_client client_;
   int error_handler_ = LUA_NOREF;
   lua_Debug error_position_{};
-  /// By source, because the leader does not receive the SHA-1.
+  /// Those that have arrived without their SHA-1, by source.
   std::unordered_map<std::string, script> scripts_;
+  std::map<std::string, script, std::less<>> by_hash_;
   size_t source_bytes_ = 0;
   bool has_run_out_of_memory_ = false;
   lua_sandbox sandbox_;
@@ -156,6 +166,23 @@ const interpreter::script* interpreter::compile(const std::string& source,
   sandbox_.limit(max_load_us, max_bytes);
   if (auto known = scripts_.find(source); known != scripts_.end())
     return &known->second;
+  auto x = load(source, error);
+  return x ? &scripts_.emplace(source, std::move(*x)).first->second : nullptr;
+}
+
+const interpreter::script*
+interpreter::compile_by_hash(const script_request& request,
+                             std::string& error) {
+  sandbox_.limit(max_load_us, request.limits.bytes);
+  if (const auto* known = find_by_hash(request.sha))
+    return known;
+  auto x = load(request.source, error);
+  return x ? &by_hash_.emplace(request.sha, std::move(*x)).first->second
+           : nullptr;
+}
+
+std::optional<interpreter::script> interpreter::load(std::string_view source,
+                                                     std::string& error) {
   script result{core::read_script_header(source)};
   error = result.header.error;
   // The interpreter trusts compiled code.
@@ -163,9 +190,9 @@ const interpreter::script* interpreter::compile(const std::string& source,
     error = "ERR Error compiling script: precompiled Lua is not supported; "
             "send the source code";
   if (!error.empty())
-    return nullptr;
+    return std::nullopt;
   auto code = protect([this, &result, &source] {
-    if (sandbox_.load(std::string_view{source}.substr(result.header.size)) != 0)
+    if (sandbox_.load(source.substr(result.header.size)) != 0)
       lua_error(lua_);
     result.function = luaL_ref(lua_, LUA_REGISTRYINDEX);
   });
@@ -175,9 +202,9 @@ const interpreter::script* interpreter::compile(const std::string& source,
   else if (code != 0)
     error = "ERR Error compiling script (new function): " + text_at(lua_, -1);
   if (!error.empty())
-    return nullptr;
+    return std::nullopt;
   source_bytes_ += source.size();
-  return &scripts_.emplace(source, std::move(result)).first->second;
+  return result;
 }
 
 /// Leaves the result or the error on the stack, and returns the status.
@@ -222,15 +249,19 @@ script_outcome interpreter::failure(int code, const script_request& request) {
             true};
   auto text = raised_text(lua_);
   if (error_position_.source != nullptr)
-    text += " script: " + network::sha1(request.line[1]) + ", on "
-            + error_position_.source + ':'
+    text += " script: "
+            + (request.sha.empty() ? network::sha1(request.line[1])
+                                   : std::string{request.sha})
+            + ", on " + error_position_.source + ':'
             + std::to_string(error_position_.currentline) + '.';
   return {reply::error(std::move(text))};
 }
 
 script_outcome interpreter::run(const script_request& request) {
   std::string error;
-  const auto* x = compile(request.line[1], request.limits.bytes, error);
+  const auto* x = request.sha.empty()
+                    ? compile(request.line[1], request.limits.bytes, error)
+                    : compile_by_hash(request, error);
   if (x == nullptr)
     return {reply::error(std::move(error))};
   if (request.reads_only && x->header.size > 0 && !x->header.no_writes)
@@ -278,6 +309,12 @@ script_outcome run_lua(const script_request& request) {
   return with_interpreter([&request](interpreter& x) {
     return x.run(request);
   });
+}
+
+const core::script_header* header_of_compiled_script(std::string_view sha) {
+  const auto& own = interpreter_of_thread();
+  const auto* x = own ? own->find_by_hash(sha) : nullptr;
+  return x != nullptr ? &x->header : nullptr;
 }
 
 std::string compile_error(const std::string& source) {

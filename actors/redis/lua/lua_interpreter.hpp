@@ -5,6 +5,7 @@
 #include "covey/actors/redis/lua/lua_api.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
 #include "covey/core/linearizable/rows/work_meter.hpp"
+#include "covey/core/redis/script_header.hpp"
 
 #include <cstdint>
 #include <string>
@@ -32,6 +33,10 @@ struct script_request {
   script_command_runner run;
   /// Read after the script has run, so `run` may change them.
   const reply_limits& of_reply;
+  /// Not empty: `line` has this SHA-1 instead of the source. `source` is then
+  /// needed unless `header_of_compiled_script` has just found the script.
+  std::string_view sha{};
+  std::string_view source{};
 };
 
 struct script_outcome {
@@ -48,6 +53,10 @@ struct script_outcome {
 // No script can observe an earlier one.
 
 script_outcome run_lua(const script_request& request);
+
+/// Null unless this thread has run the script by its SHA-1, and still has it.
+/// Valid until the thread next runs or compiles a script.
+const core::script_header* header_of_compiled_script(std::string_view sha);
 
 /// The error for a script that does not compile; empty if it does.
 std::string compile_error(const std::string& source);

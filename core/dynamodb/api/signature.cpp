@@ -154,12 +154,12 @@ void require_valid_scope(std::string_view credential, std::string_view time) {
     refuse_signature(problems);
 }
 
-sha256_digest daily_signing_key(const std::string& secret,
-                                const signing_credential& x) {
+hmac_sha256_key daily_signing_key(const std::string& secret,
+                                  const signing_credential& x) {
   auto key = hmac_sha256("AWS4" + secret, x.day);
   for (auto part : {x.region, x.service, x.terminator})
     key = hmac_sha256(view_of(key), part);
-  return key;
+  return hmac_sha256_key{view_of(key)};
 }
 
 /// Without a user and rights.
@@ -255,7 +255,7 @@ void signature_checker::verify(const signed_request& request,
   for (auto line : {signing_algorithm, time, credential.scope})
     text_.append(line) += '\n';
   text_.append(request_hash.data(), request_hash.size());
-  auto expected = hex_of_sha256(hmac_sha256(view_of(signing_key_), text_));
+  auto expected = hex_of_sha256(signing_key_.sign(text_));
   if (header.signature.size() != expected.size()
       || CRYPTO_memcmp(header.signature.data(), expected.data(),
                        expected.size())

@@ -51,7 +51,7 @@ private:
   /// The access key and scope that `caller_` and `signing_key_` belong to.
   std::string credential_;
   std::shared_ptr<const caller> caller_;
-  sha256_digest signing_key_{};
+  hmac_sha256_key signing_key_;
   /// Keeps its capacity between requests.
   std::string text_;
 };

@@ -140,6 +140,15 @@ bool is_background(call_kind x) {
          || x == call_kind::poll || x == call_kind::find_stale_records;
 }
 
+/// Whether the call needs no write that is still unacknowledged. Other reads
+/// keep notes about the newest rows, or serve as a fence.
+bool may_skip_pending_writes(call_kind x) {
+  return x == call_kind::get || x == call_kind::get_eventually
+         || x == call_kind::read_slice || x == call_kind::read_slice_eventually
+         || x == call_kind::read_records || x == call_kind::count
+         || x == call_kind::poll || x == call_kind::check_version;
+}
+
 /// The argument has the kind (u8), the key (bytes), and if the call needs a
 /// schema, the table and its version (varint).
 void run_call(database& db, std::string_view argument, std::string& reply) {
@@ -152,6 +161,9 @@ void run_call(database& db, std::string_view argument, std::string& reply) {
     return db.fail(operation_status::invalid,
                    "the call is malformed or reached the wrong partition; run "
                    "the same release on all nodes");
+  if (!may_skip_pending_writes(static_cast<call_kind>(kind))
+      && !require_pending_writes(db))
+    return;
   if (needs_schema(static_cast<call_kind>(kind))) {
     auto table = static_cast<uint32_t>(call.in.varint());
     auto known = call.notes.tables.find(table);

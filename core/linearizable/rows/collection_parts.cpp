@@ -64,7 +64,11 @@ void store_collection(database& db, std::string_view key, value_kind kind,
       db.remove(key, *old);
     return;
   }
-  auto head = db.new_collection(kind);
+  key_head head;
+  head.kind = kind;
+  // These get an ID only if they cannot be packed.
+  if (kind != value_kind::hash && kind != value_kind::set)
+    head = db.new_collection(kind);
   add_part(db, head, items);
   head.expires_at_ms = expires_at_ms;
   db.store(key, std::move(head), old);

@@ -83,8 +83,14 @@ void note_take(database& db, std::string_view key, std::string_view queue,
     notes.takes.push_back({line, remaining});
 }
 
+bool require_pending_writes(database& db) {
+  if (db.notes().hides_pending_writes)
+    db.fail(operation_status::deferred, {});
+  return !db.notes().hides_pending_writes;
+}
+
 uint64_t count_keys(database& db) {
-  if (!db.notes().locks.admits_count())
+  if (require_pending_writes(db) && !db.notes().locks.admits_count())
     db.fail(operation_status::locked, {});
   return db.totals().keys;
 }
@@ -256,7 +262,8 @@ std::optional<key_head> database::find(std::string_view key,
   auto row = get_row(head_key(key));
   if (notes_.size != nullptr && context_.eviction.is_on()
       && status_ == operation_status::ok) {
-    if (layer_.changes().empty() && context_.may_expire)
+    if (layer_.changes().empty() && context_.may_expire
+        && !notes_.hides_pending_writes)
       notes_.size->remember(notes_.key_buffer, row);
     // The time must not be later than the totals that remain if this fails.
     if (row && context_.obeys_locks && !notes_.is_background)

@@ -38,7 +38,8 @@ enum class operation_status : uint8_t {
   read_only = 6,
   /// The operation must run again where it may take long. Never sent or stored.
   postponed = 7,
-  /// It would overtake a blocked client, and must be sent again.
+  /// It would overtake a blocked client, or its batch is the wrong kind for it.
+  /// It must be sent again.
   deferred = 8,
   /// The change feed does not have the requested position.
   cursor_lost = 9,
@@ -53,6 +54,9 @@ enum class operation_status : uint8_t {
   refused = 12,
   /// The keyspace has reached its size quota.
   over_quota = 13,
+  /// A call of a pipeline names a source that neither the leader nor the
+  /// request has. Never sent or stored.
+  lacks_source = 14,
 };
 
 /// Such a refusal is not remembered, so that a retry can succeed once there is
@@ -92,6 +96,9 @@ struct operation_limits {
   size_t bytes_returned = 32 << 20;
 };
 
+/// Names, and the texts that they stand for.
+using source_list = std::vector<std::pair<std::string_view, std::string_view>>;
+
 /// Everything outside the rows that an operation depends on.
 struct execution_context {
   uint64_t era = 0;
@@ -108,6 +115,9 @@ struct execution_context {
   /// A replica runs a stale read, and discards any change. Of its notes, only
   /// `protocol` outlasts the batch.
   bool is_stale = false;
+  /// The stored rows stay as they are during the run, and have the logged
+  /// settings. Plain reads can then run on them.
+  bool may_read_applied_rows = false;
   /// False for stale reads: an expired key is hidden, not deleted.
   bool logs_expiry = true;
   /// Values cannot be stored, but they can be deleted.
@@ -138,6 +148,8 @@ struct execution_context {
   split_settings split;
   /// Every member can read strings that are stored in pieces.
   bool may_split_strings = false;
+  /// Every member has `feature::packed_collections`.
+  bool may_pack_collections = false;
   /// Every member can read log entries that are pieces of an operation.
   bool may_stage_entries = false;
   /// Every member has `feature::checked_points`.
@@ -214,6 +226,10 @@ struct leader_notes {
   /// An operation sets this if it serves no client's request, as a backup does.
   /// Its time then does not count as the partition's load.
   bool is_background = false;
+  /// Those that the current pipeline has brought; null outside a pipeline.
+  const source_list* sources = nullptr;
+  /// The current operation does not see some writes, which are not applied yet.
+  bool hides_pending_writes = false;
   /// The head row of the last key that was used; empty if it was invalid.
   std::string key_buffer;
   /// The current operation may use that key again without any checks.
@@ -300,6 +316,11 @@ public:
   /// Only the first failure is kept.
   void fail(operation_status status, std::string text);
   void fail_damaged();
+  /// Replaces any failure with `deferred`.
+  void defer() {
+    status_ = operation_status::deferred;
+    error_.clear();
+  }
   operation_status status();
   const std::string& error() const {
     return error_;
@@ -366,6 +387,11 @@ bool hold_element(database& db, size_t bytes);
 
 /// The text of the failure at `bytes_returned`.
 std::string reply_too_large_text(const operation_limits& limits);
+
+/// For a read that must see every write that the leader has executed, and must
+/// not end before those are applied. False if the operation has failed, and
+/// will be sent again.
+bool require_pending_writes(database& db);
 
 /// The number of keys, once the transactions that may have changed it are done.
 uint64_t count_keys(database& db);

@@ -60,7 +60,7 @@ std::optional<element_changes> changed_elements(database& db,
                                                 const key_head& head,
                                                 std::string_view old_value,
                                                 std::string_view value) {
-  if (head.size < min_patched_elements)
+  if (head.size < min_patched_elements || head.is_packed())
     return std::nullopt;
   auto prefix = row_key::elements(db.totals().generation, head.collection);
   changed_rows rows;

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/ranked_index.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core {
 
@@ -11,22 +12,14 @@ constexpr size_t max_node_entries = 32;
 /// DO NOT CHANGE: a key of this size or more has an overflow row.
 constexpr size_t inline_key_bytes = 64;
 
-template <class Entries>
-uint64_t keys_below(const Entries& xs, size_t end) {
-  uint64_t result = 0;
-  for (size_t i = 0; i < end; ++i)
-    result += xs[i].count;
-  return result;
-}
-
 } // namespace
 
 std::string ranked_index::row_of(uint64_t id) const {
   return row_key::numbered(prefix_, id);
 }
 
-[[gnu::flatten]] ranked_index::node&
-ranked_index::load(uint64_t id, std::optional<uint8_t> level) {
+ranked_index::node& ranked_index::load(uint64_t id,
+                                       std::optional<uint8_t> level) {
   auto [position, is_new] = nodes_.try_emplace(id);
   auto& result = position->second;
   if (!is_new)
@@ -34,37 +27,56 @@ ranked_index::load(uint64_t id, std::optional<uint8_t> level) {
   auto row = db_.get_row(row_of(id));
   if (!row && id == 0)
     return result;
-  byte_reader in{bytes_.emplace_front(row.value_or(""))};
-  result.level = in.u8();
+  byte_reader in{row.value_or("")};
+  auto own_level = in.u8();
   if (id == 0)
     last_id_ = in.varint();
-  result.entries.reserve(max_node_entries + 1);
-  while (in.ok() && in.remaining() > 0) {
-    auto& x = result.entries.emplace_back();
-    x.key = in.bytes();
-    if (x.key.size() >= inline_key_bytes)
-      x.overflow = in.varint();
-    if (result.level > 0) {
-      x.child = in.varint();
-      x.count = in.varint();
-    }
-  }
-  if (!in.ok() || result.entries.empty()
-      || result.level != level.value_or(result.level)) {
+  if (!in.ok() || in.done() || own_level != level.value_or(own_level)) {
     db_.fail_damaged();
-    result = {};
+    return result;
+  }
+  result.level = own_level;
+  result.entries.reserve(in.remaining() + inline_key_bytes);
+  result.entries = in.raw(in.remaining());
+  return result;
+}
+
+ranked_index::node& ranked_index::child_of(const cursor& parent) {
+  auto level = static_cast<uint8_t>(parent.at->level - 1);
+  auto& result = load(parent.found.child, level);
+  // Only damage can lead back to a node that is loaded already.
+  if (result.level > level) {
+    db_.fail_damaged();
+    return nodes_[UINT64_MAX] = {};
   }
   return result;
 }
 
-ranked_index::node& ranked_index::child_of(const node& parent, size_t index) {
-  auto level = static_cast<uint8_t>(parent.level - 1);
-  auto& result = load(parent.entries[index].child, level);
-  // Only damage can lead back to a node that is loaded already.
-  if (result.level > level) {
-    db_.fail_damaged();
-    return nodes_[UINT64_MAX];
+[[gnu::always_inline]] inline bool ranked_index::advance(cursor& x) {
+  const auto& bytes = x.at->entries;
+  x.keys_before += x.is_valid() ? x.found.count : 0;
+  x.begin = x.end;
+  if (x.begin == bytes.size())
+    return false;
+  byte_reader in{{bytes.data() + x.begin, bytes.size() - x.begin}};
+  x.found.key = in.bytes();
+  x.found.overflow = x.found.key.size() >= inline_key_bytes ? in.varint() : 0;
+  if (x.at->level > 0) {
+    x.found.child = in.varint();
+    x.found.count = in.varint();
   }
+  if (!in.ok()) {
+    db_.fail_damaged();
+    x.begin = x.end = bytes.size();
+    return false;
+  }
+  x.end = bytes.size() - in.remaining();
+  return true;
+}
+
+ranked_index::cursor ranked_index::first_of(node& x) {
+  cursor result{&x};
+  advance(result);
   return result;
 }
 
@@ -83,7 +95,16 @@ std::string_view ranked_index::full_key(const entry& x) {
   return result;
 }
 
-int ranked_index::compare(const entry& x, std::string_view key) {
+[[gnu::always_inline]] inline int ranked_index::compare(const entry& x,
+                                                        std::string_view key) {
+  // The keys of one node usually differ within their first bytes.
+  constexpr size_t word = sizeof(uint64_t);
+  if (x.key.size() >= word && key.size() >= word) {
+    auto left = byte_reader{x.key}.u64();
+    auto right = byte_reader{key}.u64();
+    if (left != right)
+      return left < right ? -1 : 1;
+  }
   auto result = x.key.compare(key.substr(0, inline_key_bytes));
   return result == 0 && x.overflow != 0 ? full_key(x).compare(key) : result;
 }
@@ -100,144 +121,190 @@ ranked_index::entry ranked_index::make_entry(std::string_view key) {
   return result;
 }
 
-void ranked_index::release_key(entry& x) {
+void ranked_index::release_key(const entry& x) {
   if (x.overflow != 0)
-    db_.put_row(row_of(std::exchange(x.overflow, 0)), std::nullopt);
-  x.key = {};
+    db_.put_row(row_of(x.overflow), std::nullopt);
 }
 
-std::vector<ranked_index::step> ranked_index::find(std::string_view key) {
-  auto& root = load(0);
-  std::vector<step> path;
-  path.reserve(root.level + 1U);
-  path.push_back({0, &root, 0});
-  for (;;) {
-    auto& here = path.back();
-    auto& xs = here.at->entries;
-    auto is_leaf = here.at->level == 0;
-    auto first = xs.begin() + (is_leaf ? 0 : 1);
-    auto next = std::partition_point(first, xs.end(), [&](const entry& x) {
-      return compare(x, key) < (is_leaf ? 0 : 1);
-    });
-    here.index = static_cast<size_t>(next - first);
-    if (is_leaf)
-      return path;
-    path.push_back({xs[here.index].child, &child_of(*here.at, here.index), 0});
+void ranked_index::append_entry(const entry& x, uint8_t level,
+                                std::string& out) {
+  byte_writer writer{out};
+  writer.bytes(x.key);
+  if (x.key.size() >= inline_key_bytes)
+    writer.varint(x.overflow);
+  if (level > 0) {
+    writer.varint(x.child);
+    writer.varint(x.count);
   }
 }
 
-bool ranked_index::is_at(const step& leaf, std::string_view key) {
-  const auto& xs = leaf.at->entries;
-  return leaf.index < xs.size() && compare(xs[leaf.index], key) == 0;
+void ranked_index::rewrite(cursor& x) {
+  std::string bytes;
+  append_entry(x.found, x.at->level, bytes);
+  x.at->entries.replace(x.begin, x.end - x.begin, bytes);
+  x.end = x.begin + bytes.size();
+}
+
+ranked_index::path ranked_index::find(std::string_view key) {
+  auto* next = &load(0);
+  path result;
+  result.reserve(next->level + 1U);
+  while (next->level > 0) {
+    auto here = first_of(*next);
+    for (auto x = here; advance(x) && compare(x.found, key) <= 0;)
+      here = x;
+    next = &child_of(result.emplace_back(here));
+  }
+  cursor x{next};
+  while (advance(x) && compare(x.found, key) < 0) {
+  }
+  result.push_back(x);
+  return result;
+}
+
+bool ranked_index::is_at(const cursor& leaf, std::string_view key) {
+  return leaf.is_valid() && compare(leaf.found, key) == 0;
 }
 
 uint64_t ranked_index::size() {
-  const auto& xs = load(0).entries;
-  return keys_below(xs, xs.size());
+  cursor x{&load(0)};
+  while (advance(x)) {
+  }
+  return x.keys_before;
 }
 
 uint64_t ranked_index::rank(std::string_view key) {
   uint64_t result = 0;
   for (const auto& x : find(key))
-    result += keys_below(x.at->entries, x.index);
+    result += x.keys_before;
+  return result;
+}
+
+size_t ranked_index::count_entries(node& x) {
+  size_t result = 0;
+  for (cursor next{&x}; advance(next);)
+    ++result;
   return result;
 }
 
 ranked_index::entry ranked_index::split(node& left, size_t first) {
-  auto id = ++last_id_;
-  auto& right = nodes_[id];
-  auto middle = left.entries.begin() + static_cast<ptrdiff_t>(first);
-  right = {left.level, true, {middle, left.entries.end()}};
-  left.entries.resize(first);
+  auto middle = first_of(left);
+  entry last;
+  for (; first > 0; --first, advance(middle))
+    last = middle.found;
   entry result;
   if (left.level > 0) {
-    std::swap(result.key, right.entries.front().key);
-    std::swap(result.overflow, right.entries.front().overflow);
-  } else if (first > 0) {
+    result.key = bytes_.emplace_front(middle.found.key);
+    result.overflow = middle.found.overflow;
+    middle.found.key = {};
+    rewrite(middle);
+  } else if (middle.begin > 0) {
     // The shortest bound that separates the leaves.
-    auto low = full_key(left.entries.back());
-    auto high = full_key(right.entries.front());
+    auto low = full_key(last);
+    auto high = full_key(middle.found);
     auto common
       = std::mismatch(low.begin(), low.end(), high.begin(), high.end()).second
         - high.begin();
     result = make_entry(high.substr(0, static_cast<size_t>(common) + 1));
   }
-  result.child = id;
-  result.count = keys_below(right.entries, right.entries.size());
+  result.child = ++last_id_;
+  auto& right = nodes_[result.child];
+  right = {left.level, true, left.entries.substr(middle.begin)};
+  left.entries.resize(middle.begin);
+  cursor x{&right};
+  while (advance(x)) {
+  }
+  result.count = x.keys_before;
   return result;
 }
 
 bool ranked_index::insert(std::string_view key) {
-  auto path = find(key);
-  if (is_at(path.back(), key))
+  auto steps = find(key);
+  if (is_at(steps.back(), key) || db_.status() != operation_status::ok)
     return false;
   // Ascending keys, as in a queue, leave full nodes behind.
-  auto appends = std::all_of(path.begin(), path.end(), [](const step& x) {
-    return x.index + (x.at->level > 0 ? 1 : 0) == x.at->entries.size();
+  auto appends = std::all_of(steps.begin(), steps.end(), [](const cursor& x) {
+    return (x.at->level > 0 ? x.end : x.begin) == x.at->entries.size();
   });
   std::optional<entry> added = make_entry(key);
-  for (auto x = path.rbegin(); x != path.rend(); ++x) {
-    auto& xs = x->at->entries;
-    x->at->changed = true;
-    if (x->at->level > 0)
-      xs[x->index++].count += 1 - (added ? added->count : 0);
-    if (added)
-      xs.insert(xs.begin() + static_cast<ptrdiff_t>(x->index), *added);
-    added.reset();
-    if (xs.size() > max_node_entries)
-      added = split(*x->at, appends ? xs.size() - 1 : xs.size() / 2);
+  for (auto x = steps.rbegin(); x != steps.rend(); ++x) {
+    auto& here = *x->at;
+    here.changed = true;
+    if (here.level > 0) {
+      x->found.count += 1 - (added ? added->count : 0);
+      rewrite(*x);
+    }
+    if (!added)
+      continue;
+    std::string bytes;
+    append_entry(*std::exchange(added, std::nullopt), here.level, bytes);
+    here.entries.insert(here.level > 0 ? x->end : x->begin, bytes);
+    if (auto count = count_entries(here); count > max_node_entries)
+      added = split(here, appends ? count - 1 : count / 2);
   }
   if (added) {
-    auto& root = *path.front().at;
+    auto& root = *steps.front().at;
     auto left = split(root, 0);
-    root.entries = {left, *added};
     ++root.level;
+    append_entry(left, root.level, root.entries);
+    append_entry(*added, root.level, root.entries);
   }
   return true;
 }
 
 bool ranked_index::erase(std::string_view key) {
-  auto path = find(key);
-  if (!is_at(path.back(), key))
+  auto steps = find(key);
+  if (!is_at(steps.back(), key))
     return false;
-  erase_at(path);
+  erase_at(steps);
   return true;
 }
 
 std::string_view ranked_index::take(uint64_t rank) {
-  std::vector<step> path{{0, &load(0), 0}};
-  for (;;) {
-    auto& here = path.back();
-    const auto& xs = here.at->entries;
-    for (; here.index < xs.size() && rank >= xs[here.index].count; ++here.index)
-      rank -= xs[here.index].count;
-    if (here.index == xs.size()) {
+  path steps;
+  for (auto* next = &load(0);; next = &child_of(steps.back())) {
+    cursor x{next};
+    while (advance(x) && rank >= x.keys_before + x.found.count) {
+    }
+    if (!x.is_valid()) {
       db_.fail_damaged();
       return {};
     }
-    if (here.at->level == 0) {
-      auto result = full_key(xs[here.index]);
-      erase_at(path);
+    rank -= x.keys_before;
+    steps.push_back(x);
+    if (next->level == 0) {
+      std::string_view result
+        = x.found.overflow != 0
+            ? full_key(x.found)
+            : std::string_view{bytes_.emplace_front(x.found.key)};
+      erase_at(steps);
       return result;
     }
-    path.push_back({xs[here.index].child, &child_of(*here.at, here.index), 0});
   }
 }
 
-void ranked_index::erase_at(const std::vector<step>& path) {
-  for (const auto& x : path) {
-    auto& xs = x.at->entries;
+void ranked_index::erase_at(path& steps) {
+  for (auto& x : steps) {
     x.at->changed = true;
-    if (--xs[x.index].count > 0)
+    if (--x.found.count > 0) {
+      rewrite(x);
       continue;
-    release_key(xs[x.index]);
-    xs.erase(xs.begin() + static_cast<ptrdiff_t>(x.index));
-    if (x.at->level > 0 && !xs.empty())
-      release_key(xs.front());
+    }
+    release_key(x.found);
+    x.at->entries.erase(x.begin, x.end - x.begin);
+    if (x.at->level == 0 || x.begin > 0 || x.at->entries.empty())
+      continue;
+    auto front = first_of(*x.at);
+    release_key(front.found);
+    front.found.key = {};
+    rewrite(front);
   }
-  auto& root = *path.front().at;
-  while (root.level > 0 && root.entries.size() == 1) {
-    auto& child = child_of(root, 0);
+  auto& root = *steps.front().at;
+  while (root.level > 0) {
+    auto only = first_of(root);
+    if (!only.is_valid() || only.end != root.entries.size())
+      break;
+    auto& child = child_of(only);
     root.entries = std::exchange(child.entries, {});
     root.level = child.level;
     child.changed = true;
@@ -246,16 +313,15 @@ void ranked_index::erase_at(const std::vector<step>& path) {
     root.level = 0;
 }
 
-void ranked_index::visit_below(const node& from, uint64_t first,
-                               uint64_t& count, const visitor& f) {
-  for (size_t i = 0; i < from.entries.size() && count > 0; ++i) {
-    const auto& x = from.entries[i];
-    if (first >= x.count)
-      first -= x.count;
+void ranked_index::visit_below(node& from, uint64_t first, uint64_t& count,
+                               const visitor& f) {
+  for (cursor x{&from}; count > 0 && advance(x);) {
+    if (first >= x.found.count)
+      first -= x.found.count;
     else if (from.level == 0)
-      count = f(full_key(x)) ? count - 1 : 0;
+      count = f(full_key(x.found)) ? count - 1 : 0;
     else
-      visit_below(child_of(from, i), std::exchange(first, 0), count, f);
+      visit_below(child_of(x), std::exchange(first, 0), count, f);
   }
 }
 
@@ -273,28 +339,18 @@ std::vector<std::string> ranked_index::range(uint64_t first, uint64_t count) {
 }
 
 void ranked_index::save() {
+  constexpr size_t max_header_bytes = 11;
   for (auto& [id, x] : nodes_) {
     if (!std::exchange(x.changed, false))
       continue;
     std::optional<std::string> row;
     if (!x.entries.empty()) {
-      // The keys of one node usually have similar sizes.
-      constexpr size_t usual_number_bytes = 8;
-      row.emplace().reserve(
-        x.entries.size() * (x.entries.back().key.size() + usual_number_bytes));
+      row.emplace().reserve(max_header_bytes + x.entries.size());
       byte_writer out{*row};
       out.u8(x.level);
       if (id == 0)
         out.varint(last_id_);
-      for (const auto& item : x.entries) {
-        out.bytes(item.key);
-        if (item.overflow != 0)
-          out.varint(item.overflow);
-        if (x.level > 0) {
-          out.varint(item.child);
-          out.varint(item.count);
-        }
-      }
+      out.raw(x.entries);
     }
     db_.put_row(row_of(id), std::move(row));
   }

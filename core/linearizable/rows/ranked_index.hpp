@@ -5,7 +5,7 @@
 #include "covey/core/linearizable/rows/database.hpp"
 
 #include <forward_list>
-#include <unordered_map>
+#include <map>
 
 namespace covey::core {
 
@@ -13,7 +13,9 @@ namespace covey::core {
 /// operation reads one row per level. It only reads rows by name: unlike a
 /// scan, it does not slow down after many deletes. Nodes are freed when they
 /// are empty and never merged (Johnson and Shasha, "B-trees with inserts and
-/// deletes: why free-at-empty is better than merge-at-half", 1993).
+/// deletes: why free-at-empty is better than merge-at-half", 1993). Nodes stay
+/// encoded and are edited in place, so an operation decodes only the entries
+/// that it passes.
 ///
 /// Only one object may exist for a prefix at a time. After a failure of the
 /// database, results are meaningless.
@@ -57,40 +59,58 @@ private:
     /// 0: a leaf.
     uint8_t level = 0;
     bool changed = false;
-    std::vector<entry> entries;
+    /// Encoded.
+    std::string entries;
   };
-  /// The entry that leads to a key. In a leaf: the first that is not less.
-  struct step {
-    uint64_t id;
-    node* at;
-    size_t index;
+  /// An entry in its node, until the node changes. Past the last entry, `begin`
+  /// equals `end`.
+  struct cursor {
+    node* at = nullptr;
+    size_t begin = 0;
+    size_t end = 0;
+    entry found{};
+    /// The keys below the earlier entries of the node.
+    uint64_t keys_before = 0;
+
+    bool is_valid() const {
+      return begin != end;
+    }
   };
+  /// From the root to a leaf: the entries that lead to a key. In the leaf: the
+  /// first that is not less.
+  using path = std::vector<cursor>;
 
   std::string row_of(uint64_t id) const;
   node& load(uint64_t id, std::optional<uint8_t> level = std::nullopt);
-  node& child_of(const node& parent, size_t index);
+  node& child_of(const cursor& parent);
+  cursor first_of(node& x);
+  /// Returns `is_valid`.
+  bool advance(cursor& x);
   std::string_view full_key(const entry& x);
   int compare(const entry& x, std::string_view key);
   entry make_entry(std::string_view key);
-  void release_key(entry& x);
-  /// From the root to a leaf.
-  std::vector<step> find(std::string_view key);
-  bool is_at(const step& leaf, std::string_view key);
+  void release_key(const entry& x);
+  static void append_entry(const entry& x, uint8_t level, std::string& out);
+  /// Replaces the entry at `x` with `x.found`, and updates `x.end`.
+  static void rewrite(cursor& x);
+  path find(std::string_view key);
+  bool is_at(const cursor& leaf, std::string_view key);
+  size_t count_entries(node& x);
   /// Moves the entries from `first` on to a new node, and returns its entry.
   entry split(node& left, size_t first);
-  void erase_at(const std::vector<step>& path);
+  void erase_at(path& steps);
   /// Decrements `count` for each key, and sets it to 0 if `f` stops.
-  void visit_below(const node& from, uint64_t first, uint64_t& count,
+  void visit_below(node& from, uint64_t first, uint64_t& count,
                    const visitor& f);
 
   database& db_;
   std::string prefix_;
   /// The last ID of a node or overflow row. The root has ID 0 and stores it.
   uint64_t last_id_ = 0;
-  std::unordered_map<uint64_t, node> nodes_;
+  std::map<uint64_t, node> nodes_;
   /// Whole keys by the ID of their overflow row, so that each is read once.
-  std::unordered_map<uint64_t, std::string> long_keys_;
-  /// Owns the bytes of the entries' keys.
+  std::map<uint64_t, std::string> long_keys_;
+  /// Owns the keys and entries that must outlast a change of their node.
   std::forward_list<std::string> bytes_;
 };
 

@@ -26,7 +26,7 @@ auto find_field(collection_items& items, std::string_view field) {
 
 row_collection::row_collection(database& db, value_kind kind,
                                const std::optional<key_head>& head)
-  : db_(db), was_empty_(!head || head->size == 0) {
+  : db_(db), is_new_(!head), was_empty_(!head || head->size == 0) {
   head_.kind = kind;
   if (head)
     head_ = *head;
@@ -68,8 +68,12 @@ collection_items& row_collection::read_bucket(std::string_view field) {
 }
 
 void row_collection::write_bucket() {
-  if (head_.collection == 0)
-    head_ = db_.new_collection(head_.kind);
+  if (head_.collection == 0) {
+    auto fresh = db_.new_collection(head_.kind);
+    head_.collection = fresh.collection;
+    if (is_new_)
+      head_.expires_at_ms = fresh.expires_at_ms;
+  }
   changed_ = true;
   std::optional<std::string> row;
   if (!last_items_.empty()) {
@@ -86,35 +90,164 @@ void row_collection::write_bucket() {
   last_bucket_.reset();
 }
 
+packed_elements::position row_collection::find_packed(std::string_view field) {
+  // A command can look up any number of fields.
+  db_.count_read(0);
+  auto result = packed_elements::find(head_.value, field);
+  if (!result)
+    db_.fail_damaged();
+  return result.value_or(packed_elements::position{});
+}
+
+collection_items row_collection::packed_items(uint64_t first, uint64_t end) {
+  collection_items result;
+  result.reserve(std::min<uint64_t>(head_.size, packed_elements::max_count));
+  hold_element(db_, head_.value.size());
+  if (!packed_elements::decode(rows_.emplace_front(head_.value), result)
+      || result.size() != head_.size) {
+    db_.fail_damaged();
+    return {};
+  }
+  auto is_outside = [first, end](const auto& x) {
+    auto number = bucket_of_field(x.first);
+    return number < first || number >= end;
+  };
+  if (first != 0 || end != bucket_count)
+    result.erase(std::remove_if(result.begin(), result.end(), is_outside),
+                 result.end());
+  return result;
+}
+
 std::optional<std::string_view> row_collection::find(std::string_view field) {
+  if (head_.is_packed()) {
+    auto found = find_packed(field);
+    if (found.size == 0 || found.value.empty())
+      return found.size == 0 ? std::nullopt
+                             : std::optional{std::string_view{""}};
+    hold_element(db_, found.value.size());
+    // The view must outlast changes of the head.
+    return rows_.emplace_front(found.value);
+  }
   auto& items = read_bucket(field);
   auto i = find_field(items, field);
   return i != items.end() ? std::optional{i->second} : std::nullopt;
 }
 
-bool row_collection::put(std::string_view field, std::string_view value) {
-  db_.admit_value(std::max(field.size(), value.size()));
+std::optional<bool> row_collection::put_packed(std::string_view field,
+                                               std::string_view value) {
+  auto old = find_packed(field);
+  auto is_new = old.size == 0;
+  if (head_.value.size() - old.size + packed_elements::size_of(field, value)
+        > packed_elements::max_bytes
+      || (is_new && head_.size >= packed_elements::max_count))
+    return std::nullopt;
+  if (head_.size == 0 && is_new_)
+    head_.expires_at_ms = db_.default_expiry_ms();
+  std::string element;
+  packed_elements::append(field, value, element);
+  head_.value.replace(old.offset, old.size, element);
+  head_.size += is_new ? 1 : 0;
+  changed_ = true;
+  return is_new;
+}
+
+void row_collection::spill() {
+  auto items = packed_items(0, bucket_count);
+  head_.collection = db_.new_collection(head_.kind).collection;
+  head_.size = 0;
+  head_.value.clear();
+  was_empty_ = true;
+  last_bucket_.reset();
+  for (const auto& [field, value] : items)
+    put_in_row(field, value);
+}
+
+uint64_t row_collection::min_bytes() const {
+  return byte_reader{head_.value}.varint();
+}
+
+void row_collection::count_bytes(size_t removed, size_t added) {
+  if (!may_pack())
+    return;
+  auto bytes = min_bytes();
+  head_.value.clear();
+  byte_writer{head_.value}.varint(bytes - std::min<uint64_t>(bytes, removed)
+                                  + added);
+}
+
+bool row_collection::put_in_row(std::string_view field,
+                                std::string_view value) {
   auto& items = read_bucket(field);
   auto i = find_field(items, field);
   auto is_new = i == items.end();
+  auto old_bytes = is_new ? 0 : packed_elements::size_of(field, i->second);
   if (is_new)
     items.emplace_back(field, value);
   else
     i->second = value;
   write_bucket();
   head_.size += is_new ? 1 : 0;
+  count_bytes(old_bytes, packed_elements::size_of(field, value));
   return is_new;
 }
 
+bool row_collection::put(std::string_view field, std::string_view value) {
+  db_.admit_value(std::max(field.size(), value.size()));
+  if (head_.is_packed() || (head_.collection == 0 && may_pack()))
+    if (auto is_new = put_packed(field, value))
+      return *is_new;
+  if (head_.is_packed())
+    spill();
+  return put_in_row(field, value);
+}
+
 bool row_collection::erase(std::string_view field) {
-  auto& items = read_bucket(field);
-  auto i = find_field(items, field);
-  if (i == items.end())
-    return false;
-  items.erase(i);
-  write_bucket();
+  if (head_.is_packed()) {
+    auto old = find_packed(field);
+    if (old.size == 0)
+      return false;
+    head_.value.erase(old.offset, old.size);
+    changed_ = true;
+  } else {
+    auto& items = read_bucket(field);
+    auto i = find_field(items, field);
+    if (i == items.end())
+      return false;
+    count_bytes(packed_elements::size_of(field, i->second), 0);
+    items.erase(i);
+    write_bucket();
+  }
   --head_.size;
   return true;
+}
+
+void row_collection::pack_if_small() {
+  constexpr auto max_bytes = packed_elements::max_bytes / 2;
+  if (!may_pack() || head_.collection == 0 || head_.size == 0
+      || head_.size > packed_elements::max_count / 2 || min_bytes() > max_bytes)
+    return;
+  collection_items items;
+  size_t bytes = 0;
+  auto is_complete = true;
+  db_.scan_rows(
+    key_of(0), row_key::elements(db_.totals().generation, head_.collection + 1),
+    [&](std::string_view key, std::string_view value) {
+      // That row marks an unfinished restore.
+      is_complete = bucket_in(key) < bucket_count;
+      auto first = items.size();
+      if (is_complete)
+        decode_bucket(value, items);
+      for (auto i = first; i < items.size(); ++i)
+        bytes += packed_elements::size_of(items[i].first, items[i].second);
+      return is_complete && bytes <= max_bytes;
+    });
+  head_.value.clear();
+  if (!is_complete || bytes > max_bytes || items.size() != head_.size)
+    return count_bytes(0, bytes);
+  std::sort(items.begin(), items.end());
+  for (const auto& [field, value] : items)
+    packed_elements::append(field, value, head_.value);
+  head_.collection = 0;
 }
 
 uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
@@ -122,6 +255,11 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
   uint64_t next = 0;
   if (head_.size == 0 || first >= end)
     return next;
+  if (head_.is_packed()) {
+    auto items = packed_items(first, end);
+    out.insert(out.end(), items.begin(), items.end());
+    return next;
+  }
   db_.scan_rows(key_of(first), key_of(end),
                 [&](std::string_view key, std::string_view value) {
                   if (out.size() >= count) {
@@ -135,6 +273,11 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
 }
 
 uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
+  if (head_.is_packed()) {
+    for (const auto& [field, value] : packed_items(cursor, bucket_count))
+      out.add(std::string{field}, std::string{value}, true);
+    return 0;
+  }
   // Under a pin, the rows that were created later appear as empty ones.
   constexpr size_t max_empty_rows = 4096;
   size_t empty_rows = 0;
@@ -158,6 +301,8 @@ uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
 }
 
 collection_items row_collection::bucket(uint64_t number) {
+  if (head_.is_packed())
+    return packed_items(number, number + 1);
   collection_items result;
   if (auto row = db_.get_row(key_of(number)))
     decode_bucket(*row, result);
@@ -165,6 +310,8 @@ collection_items row_collection::bucket(uint64_t number) {
 }
 
 collection_items row_collection::all() {
+  if (head_.is_packed())
+    return packed_items(0, bucket_count);
   collection_items result;
   read_range(0, bucket_count, SIZE_MAX, result);
   if (db_.status() != operation_status::ok)
@@ -174,6 +321,8 @@ collection_items row_collection::all() {
 }
 
 collection_items row_collection::sample(size_t count, uint64_t random) {
+  if (head_.is_packed())
+    return draw(all(), count, random);
   // The element after a random hash is likelier the wider the gap before it.
   // Drawing among several neighbours evens that out.
   constexpr size_t min_neighbours = 16;

@@ -1,8 +1,9 @@
-// A hash or set with one row per element.
+// A hash or set: packed into the row of its key, or with one row per element.
 
 #pragma once
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/packed_elements.hpp"
 
 #include <forward_list>
 
@@ -11,6 +12,9 @@ namespace covey::core {
 /// An element's row is named by a 63-bit hash of its field, so that row keys
 /// are short, the hash is a stable scan cursor, and a random element is one
 /// seek away. Fields with the same hash share the row.
+///
+/// A new hash or set is packed if the context allows it, and *spills* into rows
+/// when it outgrows the limits of `packed_elements`.
 class row_collection final : public collection_access {
 public:
   /// `head` is the key's collection of this kind, or nothing for a new one.
@@ -32,6 +36,10 @@ public:
   /// The elements whose `bucket_of_field` is `number`.
   collection_items bucket(uint64_t number);
 
+  /// Packs a hash or set that has shrunk to half the limits. Storing the head
+  /// then makes its rows garbage.
+  void pack_if_small();
+
   bool changed() const {
     return changed_;
   }
@@ -41,6 +49,23 @@ public:
   }
 
 private:
+  bool may_pack() const {
+    return db_.context().may_pack_collections
+           && (head_.kind == value_kind::hash || head_.kind == value_kind::set);
+  }
+  packed_elements::position find_packed(std::string_view field);
+  /// Those whose `bucket_of_field` is in [first, end), sorted by field.
+  collection_items packed_items(uint64_t first, uint64_t end);
+  /// Nothing if the element does not fit.
+  std::optional<bool> put_packed(std::string_view field,
+                                 std::string_view value);
+  void spill();
+  bool put_in_row(std::string_view field, std::string_view value);
+  /// Updates the head's lower bound on the size that the elements would have if
+  /// they were packed. The bound spares `pack_if_small` useless scans.
+  void count_bytes(size_t removed, size_t added);
+  uint64_t min_bytes() const;
+
   std::string key_of(uint64_t bucket) const;
   /// Returns `last_items_`.
   collection_items& read_bucket(std::string_view field);
@@ -54,6 +79,8 @@ private:
 
   database& db_;
   key_head head_;
+  /// The key did not exist, so it gets the keyspace's default expiry.
+  bool is_new_;
   /// The collection had no elements, so only this operation has rows of it.
   bool was_empty_;
   bool changed_ = false;

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/row_format.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/linearizable/rows/packed_elements.hpp"
 
 namespace covey::core {
 
@@ -90,8 +91,11 @@ bool is_valid_row(std::string_view key, std::string_view value) {
   if (key.size() <= row_key::kind_prefix_bytes || key.front() != 'd')
     return !key.empty();
   auto kind = key[row_key::kind_prefix_bytes - 1];
-  if (std::string_view unused; kind == 'h')
-    return decode_head(value, unused).has_value();
+  if (std::string_view rest; kind == 'h') {
+    auto head = decode_head(value, rest);
+    collection_items items;
+    return head && (!head->is_packed() || packed_elements::decode(rest, items));
+  }
   byte_reader name{key.substr(row_key::kind_prefix_bytes)};
   name.u64();
   if (kind != 'e' || name.u8() >= 0x80)

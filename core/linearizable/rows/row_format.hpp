@@ -18,7 +18,8 @@ struct key_head {
   write_version version;
   /// Milliseconds since 1970; 0: never.
   uint64_t expires_at_ms = 0;
-  /// A string's bytes, or what a list or stream keeps about itself.
+  /// A string's bytes, the `packed_elements` of a hash or set, or what any
+  /// other collection keeps about itself.
   std::string value;
   /// Of a collection: the id in the keys of its elements, and their number.
   /// Of a string in pieces: the id in their keys, and the string's length.
@@ -27,6 +28,11 @@ struct key_head {
 
   bool has_pieces() const {
     return kind == value_kind::string && collection != 0;
+  }
+  /// A hash or set without rows of its own.
+  bool is_packed() const {
+    return collection == 0 && size != 0
+           && (kind == value_kind::hash || kind == value_kind::set);
   }
 };
 

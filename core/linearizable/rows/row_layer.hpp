@@ -47,6 +47,16 @@ public:
   virtual row_damage take_damage() {
     return row_damage::none;
   }
+  /// While this is on, the reader may fail instead of waiting for a file. Its
+  /// owner then discards the results, and repeats the reads on another thread.
+  virtual void allow_misses(bool /*is_on*/) {}
+  /// Whether it has failed for that reason.
+  bool has_missed() const {
+    return has_missed_;
+  }
+
+protected:
+  bool has_missed_ = false;
 };
 
 /// The first key after all that begin with `prefix`, which has a byte other

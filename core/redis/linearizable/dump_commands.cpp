@@ -179,7 +179,7 @@ reply on_rows::memory(database& db, const command_line& line) {
   uint64_t bytes = row_key::head(0, 0, key).size() + encode(*head).size();
   if (head->expires_at_ms != 0)
     bytes += row_key::expiry(0, 0, key).size();
-  if (head->kind != value_kind::string) {
+  if (head->kind != value_kind::string && !head->is_packed()) {
     auto exact
       = head->size <= samples ? measured_bytes(db, *head) : std::nullopt;
     bytes += exact ? *exact : estimated_bytes(db, *head, samples);

@@ -36,10 +36,12 @@ reply run_on_collection(const command_spec& spec, database& db,
   row_collection elements{db, *spec.of, head};
   state.elements = &elements;
   auto result = execute_command(spec, {line, state, db.next_command_context()});
-  if (elements.changed() && elements.size() > 0)
+  if (elements.changed() && elements.size() > 0) {
+    elements.pack_if_small();
     db.store(line[1], elements.head(), head);
-  else if (elements.changed() && head)
+  } else if (elements.changed() && head) {
     db.remove(line[1], *head, true);
+  }
   return result;
 }
 
