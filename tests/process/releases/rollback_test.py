@@ -315,6 +315,54 @@ class RollbackTest(VersionCase):
         self.assertEqual(point, rows)
 
 
+class RedisFormatsTest(VersionCase):
+    def start_redis(self, *programs: pathlib.Path) -> list[Connection]:
+        """Restarts all nodes, each with its folder of programs, and connects to each."""
+        self.cluster.terminate_all()
+        for node, folder in zip(self.cluster, programs):
+            node.program = str(folder / "coveyd")
+            node.knobs.setdefault("redis.port", PORT_POOL.take())
+        self.cluster.start()
+        result = [self.enterContext(Connection(x.knobs["redis.port"])) for x in self.cluster]
+        for x in result:
+            wait_until(lambda: x.run(["DEL", "ready"]) == ":0", WAIT_SECONDS, "a leader")
+        return result
+
+    def check_pipeline(self, connection: Connection, key: str) -> None:
+        """Leaves a hash with two fields."""
+        script = ["EVAL", f"return redis.call('hincrby', KEYS[1], 'a', 1) --{'x' * 300}", 1, key]
+        block: list[Any] = [["MULTI"], ["HSET", key, "b", 1], script, ["EXEC"]]
+        replies = connection.run_pipeline([script, ["PUBLISH", "news", key], *block, script])
+        self.assertEqual(replies, [":1", ":0", "+OK", "+QUEUED", "+QUEUED", [":1", ":2"], ":3"])
+        self.assertEqual(connection.run(["HMGET", key, "a", "b"]), [b"3", b"1"])
+
+    def test_blocks_scripts_and_small_hashes_keep_the_old_formats_until_the_finish(self) -> None:
+        def is_packed(key: str) -> bool:
+            """After the first page, only a packed hash ignores COUNT."""
+            return bool(new.run(["HSCAN", key, 1, "COUNT", 1])[0] == b"0")
+
+        self.found(self.old, self.old, keyspaces={"default": {"policy": "linearizable"}})
+        keys: list[str] = []
+        # The leader is old in one of the two arrangements.
+        for programs in (BIN, self.old), (self.old, BIN), (BIN, BIN):
+            for connection in self.start_redis(*programs):
+                keys.append(f"hash{len(keys)}")
+                self.check_pipeline(connection, keys[-1])
+        old, _ = self.start_redis(self.old, self.old)
+        for key in keys:
+            self.assertEqual(sorted(old.run(["HGETALL", key])), [b"1", b"3", b"a", b"b"])
+
+        new, _ = self.start_redis(BIN, BIN)
+        self.covey(BIN, "upgrade", "finish", *WAIT)
+        self.wait_until_finished()
+        self.check_pipeline(new, "finished")
+        for key in keys:
+            self.assertFalse(is_packed(key))
+            self.assertEqual(new.run(["HSET", key, "c", 2]), ":1")
+            self.assertTrue(is_packed(key))
+            self.assertEqual(new.run(["HGETALL", key]), [b"a", b"3", b"b", b"1", b"c", b"2"])
+
+
 class FoundingTest(VersionCase):
     def finish(self, *options: object) -> Outcome:
         return self.cluster.covey("upgrade", "finish", *options)
