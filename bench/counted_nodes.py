@@ -1,4 +1,4 @@
-"""Three nodes that run with bench/counts_shim.c, for bench/counts.py."""
+"""Three nodes that run with bench/counts_shim.c, for the scripts that count their work."""
 
 import contextlib
 import mmap
@@ -19,7 +19,8 @@ from tests.harness.resp import Connection
 SHIM = BIN / "libcovey_counts_shim.so"
 # The words that a node shares with this script, in the order of the shim's enum.
 COUNTS = "syscalls peer_sends syncs commits messages clock_reads peer_bytes log_bytes".split()
-SLOW_SINCE, HOLDS_SYNCS, AWAITS_SYNC = range(len(COUNTS), len(COUNTS) + 3)
+SLOW_SINCE, HOLDS_SYNCS, AWAITS_SYNC, SYNC_DELAY_US = range(len(COUNTS), len(COUNTS) + 4)
+CLIENT_PORTS = "redis.port", "dynamodb.port", "memcached.port", "http.port"
 PATIENCE_SECONDS = 300
 # Lanes open, and leadership moves to the preferred replica.
 SETTLING_SECONDS = 5
@@ -34,16 +35,14 @@ SETTINGS = {
     "storage.count-rows-per-s": 0,
     "redis.cluster": "false",
 }
-CALLGRIND = [
-    *["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--cache-sim=yes"],
-    *["--I1=32768,8,64", "--D1=32768,8,64", "--LL=524288,8,64"],
-]
+CALLGRIND = ["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no"]
+SIMULATED_CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=524288,8,64"]
 # Valgrind would count the string instructions of memset and memcpy once per byte.
 TUNABLES = ":".join(f"glibc.cpu.x86_rep_{x}_threshold=0x40000000" for x in ("stosb", "movsb"))
 
 
 def fail(why: str) -> NoReturn:
-    print(f"counts: {why}", file=sys.stderr)
+    print(f"{pathlib.Path(sys.argv[0]).stem}: {why}", file=sys.stderr)
     sys.exit(2)
 
 
@@ -57,29 +56,34 @@ def attempts(what: str) -> Iterator[int]:
 
 
 class CountedNode:
-    def __init__(self, stack: contextlib.ExitStack, node: Any, program: pathlib.Path) -> None:
+    def __init__(
+        self, stack: contextlib.ExitStack, node: Any, program: pathlib.Path, ramp_seconds: int = 0
+    ) -> None:
+        """With `ramp_seconds`, slow clocks almost stop after that time, so no timer fires."""
         self.node = node
-        self.port: int = PORT_POOL.take()
+        self.port: int = node.knobs.get("redis.port") or PORT_POOL.take()
         words, gate = node.data.with_suffix(".counts"), node.data.with_suffix(".gate")
-        words.write_bytes(bytes(8 * (AWAITS_SYNC + 1)))
+        words.write_bytes(bytes(8 * (SYNC_DELAY_US + 1)))
         with open(words, "r+b") as file:
             self.shared = memoryview(mmap.mmap(file.fileno(), 0)).cast("q")
         os.mkfifo(gate)
         self.gate = stack.enter_context(open(gate, "r+b", buffering=0))
         node.knobs["redis.port"] = self.port
+        ports = [str(node.knobs[x]) for x in CLIENT_PORTS if x in node.knobs]
         node.environment = {
             "LD_PRELOAD": str(SHIM),
             "COUNTS_FILE": str(words),
             "COUNTS_GATE": str(gate),
-            "COUNTS_CLIENT_PORT": str(self.port),
+            "COUNTS_CLIENT_PORTS": " ".join(ports),
+            "COUNTS_RAMP_SECONDS": str(ramp_seconds),
             "GLIBC_TUNABLES": TUNABLES,
         }
         node.command = [program, *node.command()[1:]].copy
         stack.callback(lambda: node.process and node.kill())
 
-    def use_callgrind(self) -> None:
+    def use_callgrind(self, *options: str) -> None:
         output = f"--callgrind-out-file={self.node.data}.profile"
-        self.node.command = [*CALLGRIND, output, *self.node.command()].copy
+        self.node.command = [*CALLGRIND, *options, output, *self.node.command()].copy
 
     def accepts_writes(self) -> bool:
         if self.node.process.poll() is not None:
@@ -130,6 +134,11 @@ def settle(nodes: list[CountedNode]) -> None:
         time.sleep(min(0.001 * (i + 1), 0.05))
 
 
+def require_shim() -> None:
+    if not SHIM.exists():
+        fail(f"{SHIM} is missing: build it (make everything)")
+
+
 def start_all(nodes: list[CountedNode]) -> None:
     for x in nodes:
         x.node.start()
@@ -152,7 +161,7 @@ def start_cluster(
         # A node that has just found the others restarts itself, where Valgrind cannot follow.
         cluster.terminate_all()
         for x in nodes:
-            x.use_callgrind()
+            x.use_callgrind(*SIMULATED_CACHES)
         start_all(nodes)
     now = time.monotonic_ns()
     for x in nodes:

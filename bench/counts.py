@@ -295,8 +295,7 @@ def main() -> int:
     options = parser.parse_args()
     if options.valgrind and shutil.which("valgrind") is None:
         fail("valgrind is missing: install it")
-    if not counted_nodes.SHIM.exists():
-        fail(f"{counted_nodes.SHIM} is missing: build it (make everything)")
+    counted_nodes.require_shim()
     if options.profiles:
         options.profiles.mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))

@@ -1,6 +1,7 @@
-/* Counts the work of a node for bench/counts.py, with LD_PRELOAD. It also slows
-   the node's clocks, and replaces the syncs of its log. The node shares an
-   array of 64-bit words with the script, in the file COUNTS_FILE. */
+/* Counts the work of a node for bench/counted_nodes.py, with LD_PRELOAD. It
+   also slows the node's clocks, and replaces or delays the syncs of its log.
+   The node shares an array of 64-bit words with the script, in the file
+   COUNTS_FILE. */
 
 #define _GNU_SOURCE
 #include <wiredtiger.h>
@@ -32,15 +33,22 @@ enum {
   /* A sync waits for a byte from the pipe COUNTS_GATE. */
   holds_syncs,
   awaits_sync,
+  /* While the clocks run normally, each sync of the log is this much longer. */
+  sync_delay_us,
   word_count
 };
 enum { unknown_file, peer_socket, log_file, other_file };
-enum { slowdown = 2000, giga = 1000000000, max_files = 1 << 16 };
+enum { giga = 1000000000, max_files = 1 << 16, max_ports = 1 << 16 };
+enum { usual_slowdown = 2000, ramp_slowdown = 100, stopped_slowdown = 200000 };
 
 static volatile long before_start[word_count];
 static volatile long* shared = before_start;
 static int gate;
-static int client_port;
+static char is_client_port[max_ports];
+/* With COUNTS_RAMP_SECONDS, the clocks run `ramp_slowdown` times slower for
+   that long, and then almost stop, so that no timer fires. */
+static long ramp_ns;
+static long slowdown = usual_slowdown;
 static char file_kinds[max_files];
 
 #define ADD(word, n) __atomic_add_fetch(shared + (word), n, __ATOMIC_RELAXED)
@@ -62,7 +70,11 @@ __attribute__((constructor)) static void start(void) {
     abort();
   shared = words;
   gate = open(getenv("COUNTS_GATE"), O_RDWR | O_CLOEXEC);
-  client_port = atoi(getenv("COUNTS_CLIENT_PORT"));
+  for (char* rest = getenv("COUNTS_CLIENT_PORTS"); *rest != 0;)
+    is_client_port[strtol(rest, &rest, 10)] = 1;
+  ramp_ns = atol(getenv("COUNTS_RAMP_SECONDS")) * giga;
+  if (ramp_ns != 0)
+    slowdown = stopped_slowdown;
 }
 
 static int kind_of(long fd) {
@@ -76,7 +88,7 @@ static int kind_of(long fd) {
   char path[512] = "";
   snprintf(link, sizeof link, "/proc/self/fd/%d", (int)fd);
   if (getsockname((int)fd, (struct sockaddr*)&own, &size) == 0)
-    *kind = ntohs(own.sin6_port) == client_port ? other_file : peer_socket;
+    *kind = is_client_port[ntohs(own.sin6_port)] ? other_file : peer_socket;
   else if (readlink(link, path, sizeof path - 1) > 0
            && strstr(path, "WiredTigerLog") != NULL)
     *kind = log_file;
@@ -150,6 +162,8 @@ static long replace_sync(void) {
   WRAP(name) {                                                                 \
     FIND_NEXT(#name);                                                          \
     ADD(syscalls, 1);                                                          \
+    if (shared[sync_delay_us] && kind_of(a) == log_file)                       \
+      usleep((useconds_t)shared[sync_delay_us]);                               \
     return kind_of(a) == log_file && shared[slow_since] ? replace_sync()       \
                                                         : FORWARD;             \
   }
@@ -167,8 +181,34 @@ static struct timespec to_timespec(long ns) {
   return (struct timespec){ns / giga, ns % giga};
 }
 
+/* How far the slow clocks advance in the first `ns` after `slow_since`. */
+static long slowed(long ns) {
+  if (ns < ramp_ns)
+    return ns / ramp_slowdown;
+  return ramp_ns / ramp_slowdown + (ns - ramp_ns) / slowdown;
+}
+
+/* The real time in which the slow clocks advance by `wait`, if `elapsed` has
+   passed since `slow_since`. */
+static long real_wait(long elapsed, long wait) {
+  if (wait <= 0)
+    return 0;
+  long end = slowed(elapsed) + wait;
+  if (end < slowed(ramp_ns))
+    return end * ramp_slowdown - elapsed;
+  return ramp_ns + (end - slowed(ramp_ns)) * slowdown - elapsed;
+}
+
 int clock_gettime(clockid_t clock, struct timespec* out) {
   static long offsets[CLOCK_BOOTTIME + 1];
+  if (ramp_ns != 0 && clock == CLOCK_MONOTONIC_COARSE)
+    clock = CLOCK_MONOTONIC;
+  /* A script must not run out of CPU time under Valgrind. */
+  if (ramp_ns != 0 && clock == CLOCK_THREAD_CPUTIME_ID && shared[slow_since]) {
+    ADD(syscalls, 1);
+    *out = to_timespec(real_ns(clock) / slowdown);
+    return 0;
+  }
   if (clock != CLOCK_REALTIME && clock != CLOCK_MONOTONIC
       && clock != CLOCK_BOOTTIME)
     return (int)syscall(SYS_clock_gettime, clock, out);
@@ -178,7 +218,7 @@ int clock_gettime(clockid_t clock, struct timespec* out) {
   long now = real_ns(CLOCK_MONOTONIC);
   long since = shared[slow_since];
   if (since != 0 && now > since)
-    now = since + (now - since) / slowdown;
+    now = since + slowed(now - since);
   *out = to_timespec(offsets[clock] + now);
   return 0;
 }
@@ -190,9 +230,11 @@ static struct timespec real_deadline(const struct timespec* deadline) {
     return *deadline;
   long now
     = real_ns(deadline->tv_sec > giga ? CLOCK_REALTIME : CLOCK_MONOTONIC);
-  long lag = (real_ns(CLOCK_MONOTONIC) - since) * (slowdown - 1) / slowdown;
+  long elapsed = real_ns(CLOCK_MONOTONIC) - since;
+  long lag = elapsed - slowed(elapsed);
   long wait = deadline->tv_sec * giga + deadline->tv_nsec - (now - lag);
-  return to_timespec(now + (wait < 3600L * giga ? wait * slowdown : wait));
+  return to_timespec(now
+                     + (wait < 3600L * giga ? real_wait(elapsed, wait) : wait));
 }
 
 WRAP(pthread_cond_timedwait) {
