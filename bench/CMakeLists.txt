@@ -20,13 +20,13 @@ target_link_libraries(covey_bench PRIVATE covey_load covey_options)
 # A cheap load generator for other stores, and for the Redis and DynamoDB ports.
 file(GLOB sources CONFIGURE_DEPENDS peer_load/*.cpp)
 add_executable(covey_peer_load ${sources} cpu.cpp histogram.cpp)
-target_link_libraries(covey_peer_load PRIVATE covey_dynamodb covey_options)
+target_link_libraries(covey_peer_load PRIVATE covey_dynamodb OpenSSL::SSL covey_options)
 
 # More clients than a cluster can serve, for the test process.overload.
 add_executable(covey_storm storm.cpp)
 target_link_libraries(covey_storm PRIVATE covey_client CLI11::CLI11 covey_options)
 
-# For bench/counts.py.
+# For bench/counts.py, bench/workloads.py and bench/applications.py.
 add_library(covey_counts_shim MODULE counts_shim.c)
 target_include_directories(covey_counts_shim SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
 target_compile_options(covey_counts_shim PRIVATE -fno-sanitize=all)

@@ -58,6 +58,9 @@ class Target:
     secret: str
     keys: int
     query_items: int = 0
+    database: str = ""
+    certs: str = ""
+    certificate: str = ""
 
 
 def load(target: Target, asked: argparse.Namespace, reads: int, clients: int) -> Report:

@@ -23,6 +23,7 @@ Workloads (A to F follow YCSB) and their key distributions:
   D  95 % reads, 5 % inserts             latest
   E  95 % scans of 1 to 100 keys, 5 % inserts   zipfian
   F  50 % reads, 50 % read-modify-writes zipfian
+  M  90 % reads, 10 % updates            uniform
   W  updates                             uniform
 
 Updates are blind writes, so use an lww keyspace: in a siblings keyspace they
@@ -76,7 +77,7 @@ void add_load_options(CLI::App& app, options& out, raw_options& raw) {
   app
     .add_option("--workload", raw.workload,
                 "Operation mix; see the workloads below")
-    ->option_text("A..F, W (default A)");
+    ->option_text("A..F, M, W (default A)");
   app
     .add_option("--distribution", raw.keys,
                 "Override the workload's key distribution")
@@ -148,7 +149,7 @@ workload parse_load(const raw_options& raw) {
   if (!result)
     throw CLI::ValidationError(
       "--workload",
-      "'" + raw.workload + "' is not a workload; use A, B, C, D, E, F or W");
+      "'" + raw.workload + "' is not a workload; use A, B, C, D, E, F, M or W");
   if (raw.keys.empty())
     return *result;
   auto keys = parse_key_choice(raw.keys);

@@ -46,6 +46,7 @@ std::optional<workload> parse_workload(std::string_view word) {
     {"D", {95, 0, 5, 0, 0}, key_choice::latest},
     {"E", {0, 0, 5, 95, 0}, key_choice::zipfian},
     {"F", {50, 0, 0, 0, 50}, key_choice::zipfian},
+    {"M", {90, 10, 0, 0, 0}, key_choice::uniform},
     {"W", {0, 100, 0, 0, 0}, key_choice::uniform},
   };
   for (const auto& x : all)

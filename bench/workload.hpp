@@ -39,7 +39,8 @@ struct workload {
 
 /// A to F are the core workloads of YCSB (B. F. Cooper, A. Silberstein, E. Tam,
 /// R. Ramakrishnan, R. Sears, "Benchmarking Cloud Serving Systems with YCSB",
-/// SoCC 2010), W only writes, to uniform keys. Nothing for any other word.
+/// SoCC 2010). M has 10% writes and W only writes, both to uniform keys.
+/// Nothing for any other word.
 std::optional<workload> parse_workload(std::string_view word);
 
 struct operation {

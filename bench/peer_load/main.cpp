@@ -4,24 +4,23 @@
 
 #include "covey/bench/cpu.hpp"
 #include "covey/bench/histogram.hpp"
+#include "covey/bench/peer_load/channel.hpp"
 #include "covey/bench/peer_load/protocol.hpp"
 #include "covey/core/dynamodb/values/json_writer.hpp"
 
 #include <algorithm>
-#include <arpa/inet.h>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <exception>
 #include <map>
-#include <netinet/tcp.h>
+#include <memory>
 #include <random>
 #include <sstream>
 #include <stdexcept>
 #include <string>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 #include <system_error>
 #include <vector>
 
@@ -56,6 +55,11 @@ struct load_options {
   std::string secret;
   /// As in `dynamodb_workload`. Optional.
   size_t query_items = 0;
+  /// The Redis database. Optional.
+  std::string database;
+  /// For TLS: a folder of `covey certs`, and a client in it. Optional.
+  std::string certs;
+  std::string certificate;
 };
 
 template <class T>
@@ -90,6 +94,9 @@ load_options parse(int argc, char** argv) {
   result.user = given["user"];
   result.secret = given["secret"];
   result.query_items = std::stoul("0" + given["query-items"]);
+  result.database = given["database"];
+  result.certs = given["certs"];
+  result.certificate = given["certificate"];
   return result;
 }
 
@@ -98,7 +105,7 @@ load_options parse(int argc, char** argv) {
 }
 
 struct connection {
-  int socket = -1;
+  std::unique_ptr<channel> link;
   std::unique_ptr<peer_protocol> protocol;
   std::string in;
   std::string out;
@@ -108,11 +115,13 @@ class peer_load {
 public:
   explicit peer_load(load_options options)
     : options_(std::move(options)), events_(::epoll_create1(0)),
-      started_(options_.clients),
+      started_(options_.clients), is_put_(options_.clients),
       values_(options_.value_size + (1U << 20), ' ') {
     // Cannot be compressed, as those of covey-bench.
     for (auto& x : values_)
       x = static_cast<char>(random_());
+    if (!options_.certs.empty())
+      tls_ = make_tls_context(options_.certs, options_.certificate);
     connections_.resize(std::min(options_.connections, options_.clients));
     for (size_t i = 0; i < connections_.size(); ++i)
       connect(i);
@@ -140,11 +149,15 @@ public:
     std::printf(
       "{\"operations\": %zu, \"errors\": %zu, \"first_error\": %s, "
       "\"per_s\": %.1f, \"p50_ms\": %.4f, \"p99_ms\": %.4f, "
+      "\"puts\": %zu, \"put_p50_ms\": %.4f, \"put_p99_ms\": %.4f, "
+      "\"get_p50_ms\": %.4f, \"get_p99_ms\": %.4f, "
       "\"servers_us\": %.3f, \"client_us\": %.3f}\n",
       operations_, errors_,
       core::dynamodb::json_writer{}.string(first_error_).take().c_str(),
       static_cast<double>(operations_) / options_.seconds,
-      ms(latency_.quantile(0.5)), ms(latency_.quantile(0.99)),
+      ms(latency_.quantile(0.5)), ms(latency_.quantile(0.99)), puts_,
+      ms(put_latency_.quantile(0.5)), ms(put_latency_.quantile(0.99)),
+      ms(get_latency_.quantile(0.5)), ms(get_latency_.quantile(0.99)),
       per_operation_us(used_.server_seconds()),
       per_operation_us(used_.own.seconds));
   }
@@ -162,21 +175,11 @@ private:
   void connect(size_t i) {
     auto& x = connections_[i];
     auto port = options_.ports[i % options_.ports.size()];
-    x.socket = ::socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    if (::connect(x.socket, reinterpret_cast<sockaddr*>(&address),
-                  sizeof(address))
-        != 0)
-      fail("connect");
-    int on = 1;
-    ::setsockopt(x.socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    x.link = std::make_unique<channel>(port, tls_.get());
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.u64 = i;
-    if (::epoll_ctl(events_, EPOLL_CTL_ADD, x.socket, &event) != 0)
+    if (::epoll_ctl(events_, EPOLL_CTL_ADD, x.link->descriptor(), &event) != 0)
       fail("epoll_ctl");
     auto authority = "127.0.0.1:" + std::to_string(port);
     if (options_.protocol == "etcd") {
@@ -188,18 +191,21 @@ private:
     } else {
       x.protocol = make_redis_protocol(options_.replicas);
       if (!options_.user.empty())
-        log_in_to_redis(x);
+        prepare(x, "AUTH " + options_.user + ' ' + options_.secret);
+      if (!options_.database.empty())
+        prepare(x, "SELECT " + options_.database);
     }
   }
 
-  void log_in_to_redis(connection& x) {
-    x.out = "AUTH " + options_.user + ' ' + options_.secret + "\r\n";
-    flush();
-    std::string reply(5, ' ');
-    if (::recv(x.socket, reply.data(), reply.size(), MSG_WAITALL) < 0)
-      fail("recv");
+  /// Runs a Redis command that must reply with OK.
+  static void prepare(connection& x, const std::string& command) {
+    x.link->send(command + "\r\n");
+    std::string reply;
+    while (reply.find('\n') == std::string::npos && x.link->receive(reply))
+      continue;
     if (reply != "+OK\r\n")
-      throw std::runtime_error{"the login has failed"};
+      throw std::runtime_error{command.substr(0, command.find(' '))
+                               + " has failed: " + reply};
   }
 
   /// The next request of a client, if there is one.
@@ -223,6 +229,7 @@ private:
     auto& x = connections_[client % connections_.size()];
     x.protocol->write(what, x.out);
     started_[client] = now_;
+    is_put_[client] = what.put;
     ++under_way_;
   }
 
@@ -234,10 +241,15 @@ private:
       if (first_error_.empty())
         first_error_ = error;
     } else if (filling() || now_ >= begin_) {
-      if (started_[client] >= begin_)
-        latency_.record(
-          static_cast<uint64_t>((now_ - started_[client]).count()));
-      operations_ += filling() || now_ < end_ ? 1 : 0;
+      if (started_[client] >= begin_) {
+        auto ns = static_cast<uint64_t>((now_ - started_[client]).count());
+        latency_.record(ns);
+        (is_put_[client] ? put_latency_ : get_latency_).record(ns);
+      }
+      if (filling() || now_ < end_) {
+        ++operations_;
+        puts_ += is_put_[client] ? 1 : 0;
+      }
     }
     start(client);
   }
@@ -266,14 +278,9 @@ private:
   }
 
   void receive(connection& x) {
-    char buffer[65536];
-    auto count = ::recv(x.socket, buffer, sizeof(buffer), 0);
-    if (count < 0)
-      fail("recv");
-    if (count == 0)
+    if (!x.link->receive(x.in))
       throw std::runtime_error{"the server closed the connection; first error: "
                                + first_error_};
-    x.in.append(buffer, static_cast<size_t>(count));
     auto taken = x.protocol->read(
       x.in, x.out, [this](size_t client, std::string_view error) {
         answered(client, error);
@@ -285,21 +292,20 @@ private:
   /// so that a blocking socket takes it.
   void flush() {
     for (auto& x : connections_) {
-      std::string_view rest{x.out};
-      while (!rest.empty()) {
-        auto count = ::send(x.socket, rest.data(), rest.size(), MSG_NOSIGNAL);
-        if (count < 0)
-          fail("send");
-        rest.remove_prefix(static_cast<size_t>(count));
-      }
+      if (x.out.empty())
+        continue;
+      x.link->send(x.out);
       x.out.clear();
     }
   }
 
   load_options options_;
   int events_;
+  tls_context tls_{nullptr, &SSL_CTX_free};
   std::vector<connection> connections_;
   std::vector<load_clock::time_point> started_;
+  /// Whether the request in flight is a put, by client.
+  std::vector<bool> is_put_;
   std::mt19937_64 random_{std::random_device{}()};
   std::string values_;
   load_clock::time_point begin_;
@@ -308,9 +314,12 @@ private:
   size_t filled_ = 0;
   size_t under_way_ = 0;
   size_t operations_ = 0;
+  size_t puts_ = 0;
   size_t errors_ = 0;
   std::string first_error_;
   histogram latency_;
+  histogram put_latency_;
+  histogram get_latency_;
   bool measuring_ = false;
   bool measured_ = false;
   cpu_usage before_;

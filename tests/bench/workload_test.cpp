@@ -24,7 +24,7 @@ workload named(const char* name) {
 } // namespace
 
 CAF_TEST(the shares of each workload add up) {
-  for (const auto* name : {"A", "B", "C", "D", "E", "F", "W"}) {
+  for (const auto* name : {"A", "B", "C", "D", "E", "F", "M", "W"}) {
     auto x = named(name);
     CAF_CHECK_EQUAL(
       std::accumulate(x.percent.begin(), x.percent.end(), uint32_t{0}), 100u);
@@ -41,7 +41,7 @@ CAF_TEST(the words for choices of keys are read back) {
 }
 
 CAF_TEST(operations come in the shares of the workload) {
-  for (const auto* name : {"A", "B", "C", "D", "E", "F", "W"}) {
+  for (const auto* name : {"A", "B", "C", "D", "E", "F", "M", "W"}) {
     auto what = named(name);
     key_space keys{1000};
     operation_source source{what, keys, 3};
