@@ -15,6 +15,7 @@ from argparse import Namespace
 from collections.abc import Callable
 from typing import Any
 
+import applications
 import cache
 import checkout  # noqa: F401
 import compare
@@ -24,9 +25,11 @@ import leaderless
 import partitions
 import peers
 import redis_types
+import throughput
 import transactions
 import workers
 from compare import COUNTER_CELL, GETS, PIPELINED_PUTS, PUTS, Cell, Variant
+from counted_nodes import SHIM
 from tables import Table, ratio_of_medians
 from tests.harness.cluster import BIN
 from tests.harness.programs import ROOT
@@ -36,7 +39,6 @@ KEYS = 100_000
 VALUE_BYTES = 100
 # Long enough for a run to include background work, such as compaction.
 THROUGHPUT_SECONDS = 10
-WORKERS = f"Workers per node: {compare.workers_per_node()}."
 ONE_PUT, ONE_GET = Cell(1, 0), Cell(1, 100)
 CELLS = [PUTS, GETS, ONE_PUT, ONE_GET]
 WORKLOADS = {
@@ -54,15 +56,11 @@ class Scale:
     rounds: int
     # Divides every number of keys, requests and seconds.
     divisor: int
-    # The duration of each run in the throughput table and in the comparison with Redis and etcd.
+    # The duration of each run in the comparison with Redis and etcd.
     seconds: int = 1
 
     def of(self, full: int) -> int:
         return max(1, full // self.divisor)
-
-    def one_long_run(self) -> "Scale":
-        """Returns the scale for a row of the throughput table."""
-        return dataclasses.replace(self, rounds=1, seconds=self.of(THROUGHPUT_SECONDS))
 
     def medians(self, each: str) -> str:
         return f"Medians of {self.rounds} rounds of {each}."
@@ -79,7 +77,7 @@ Rounds = list[dict[str, Any]]
 
 def missing_programs() -> list[str]:
     programs = ["redis-benchmark", "etcd", "memcached", "memcaslap", "sidekiq", "npm"]
-    programs += map(str, [BIN / "covey-bench", BIN / "covey_peer_load", DYNALITE])
+    programs += map(str, [BIN / "covey-bench", BIN / "covey_peer_load", SHIM, DYNALITE])
     return [x for x in programs if not shutil.which(x)]
 
 
@@ -107,31 +105,12 @@ def ratio(ours: Rounds, theirs: Rounds) -> str:
     return ratio_of_medians([x["per_s"] for x in ours], [x["per_s"] for x in theirs])
 
 
-def throughput_row(scale: Scale, protocol: str, policy: str, runs: list[Rounds]) -> Table:
-    """`runs` are those of CELLS."""
-    table = Table(
-        ["Protocol", "Policy", "Writes/s", "Reads/s", "Write p99, ms", "Read p99, ms"]
-        + ["Single write, ms", "Single read, ms"],
-        caption=f"Runs of {scale.seconds} s. {WORKERS}",
-    )
-    busy, single = runs[:2], runs[2:]
-    table.add(
-        protocol,
-        f"`{policy}`",
-        *(f"{median(x, 'per_s'):,.0f}" for x in busy),
-        *(f"{median(x, 'p99_ms'):.2f}" for x in busy),
-        *(f"{median(x, 'p50_ms'):.2f}" for x in single),
-        samples=runs,
-    )
-    return table
-
-
 def load_in_turn(
-    scale: Scale, over: str, stores: list[compare.Store], plan: compare.Plan
+    scale: Scale, stores: list[compare.Store], plan: compare.Plan
 ) -> dict[str, dict[Cell, Rounds]]:
     """Returns the reports by the name of the store."""
-    asked = Namespace(over=over, keys=scale.of(KEYS), value_size=VALUE_BYTES)
-    asked.seconds, asked.connections = scale.seconds, 64 if over == "redis" else 1
+    asked = Namespace(over="redis", keys=scale.of(KEYS), value_size=VALUE_BYTES)
+    asked.seconds, asked.connections = scale.seconds, 64
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as ending:
         contestants = compare.start_stores(asked, stores, pathlib.Path(home), ending)
         results = compare.compare(contestants, plan, scale.rounds)
@@ -144,12 +123,9 @@ def load_in_turn(
     return reports
 
 
-def one_policy(protocol: str, policy: str, scale: Scale) -> Tables:
-    scale = scale.one_long_run()
-    store = Variant(policy=policy)
-    over = "redis" if protocol == "Redis" else "library"
-    runs = load_in_turn(scale, over, [store], {x: [store.name] for x in CELLS})[store.name]
-    return {"throughput": throughput_row(scale, protocol, policy, [runs[x] for x in CELLS])}
+def mixed_load(protocol: str, policy: str, scale: Scale) -> Tables:
+    seconds = scale.of(THROUGHPUT_SECONDS)
+    return {"throughput": throughput.measure(protocol, policy, scale.of(KEYS), seconds)}
 
 
 def redis_and_etcd(scale: Scale) -> Tables:
@@ -159,7 +135,7 @@ def redis_and_etcd(scale: Scale) -> Tables:
         cell: [x.name for x in stores if cell in CELLS or x is not peers.Etcd]
         for cell in WORKLOADS.values()
     }
-    linearizable, lww, redis, etcd = load_in_turn(scale, "redis", stores, plan).values()
+    linearizable, lww, redis, etcd = load_in_turn(scale, stores, plan).values()
 
     ratios = Table(
         ["Workload", "Redis, requests/s", "`lww` / Redis", "`linearizable` / Redis"]
@@ -195,16 +171,6 @@ def dynamodb_throughput(targets: list[dynamodb.Target], asked: Namespace) -> lis
     return [dynamodb.compare_throughput(targets, asked, x) for x in (dynamodb.PUTS, dynamodb.GETS)]
 
 
-def dynamodb_cluster(scale: Scale) -> Tables:
-    scale = scale.one_long_run()
-    asked = dynamodb_options(scale, THROUGHPUT_SECONDS)
-    with dynamodb.covey_cluster(3, asked.keys) as (_, port):
-        runs = dynamodb_throughput([port], asked)
-        runs += [dynamodb.compare_latency([port], asked, x) for x in (dynamodb.PUTS, dynamodb.GETS)]
-    dynamodb.exit_if_failed()
-    return {"throughput": throughput_row(scale, "DynamoDB", "linearizable", [x[0] for x in runs])}
-
-
 def dynalite(scale: Scale) -> Tables:
     asked = dynamodb_options(scale, 2)
     with dynamodb.covey_cluster(1, asked.keys) as (_, port), dynamodb.dynalite(asked, True) as peer:
@@ -222,8 +188,8 @@ def memcached(scale: Scale) -> Tables:
     asked = Namespace(threads=1, runs=scale.rounds, seconds=scale.of(2))
     asked.requests, asked.largest = scale.of(1_000_000), [4000]
     caption = f"{version('memcached')}. {scale.medians(f'{asked.seconds} s')}"
-    throughput = captioned(cache.throughput(asked), caption)
-    return {"memcached": throughput, "hits": cache.hit_rates(asked)}
+    rates = captioned(cache.throughput(asked), caption)
+    return {"memcached": rates, "hits": cache.hit_rates(asked)}
 
 
 def types_and_queues(scale: Scale) -> Tables:
@@ -235,6 +201,14 @@ def types_and_queues(scale: Scale) -> Tables:
         queues = redis_types.measure_queues(servers, asked)
     commands.caption = f"{redis_version()}. {scale.medians(f'{asked.requests:,} requests')}"
     return {"commands": commands, "queues": captioned(queues, f"One run of {asked.jobs:,} jobs.")}
+
+
+def application_waits(scale: Scale) -> Tables:
+    asked = applications.DEFAULTS if scale is FULL else applications.QUICK
+    # The tables of commands and queues have the figures of ZADD and BullMQ.
+    table = applications.measure(["blocks", "reads", "workers", "regions"], asked)
+    caption = f"{redis_version()}. Medians of {asked.rounds} rounds."
+    return {"applications": captioned(table, caption)}
 
 
 def change_feed(scale: Scale) -> Tables:
@@ -282,14 +256,14 @@ def second_worker(scale: Scale) -> Tables:
 
 # The rows of the throughput table, in order. They need no other store.
 THROUGHPUT: dict[str, Measurement] = {
-    "redis-linearizable": functools.partial(one_policy, "Redis", "linearizable"),
-    "redis-lww": functools.partial(one_policy, "Redis", "lww"),
-    "redis-mergeable": functools.partial(one_policy, "Redis", "mergeable"),
-    "redis-siblings": functools.partial(one_policy, "Redis", "siblings"),
-    "redis-cache": functools.partial(one_policy, "Redis", "cache"),
-    "dynamodb": dynamodb_cluster,
-    "native-linearizable": functools.partial(one_policy, "Native", "linearizable"),
-    "native-lww": functools.partial(one_policy, "Native", "lww"),
+    "redis-linearizable": functools.partial(mixed_load, "Redis", "linearizable"),
+    "redis-lww": functools.partial(mixed_load, "Redis", "lww"),
+    "redis-mergeable": functools.partial(mixed_load, "Redis", "mergeable"),
+    "redis-siblings": functools.partial(mixed_load, "Redis", "siblings"),
+    "redis-cache": functools.partial(mixed_load, "Redis", "cache"),
+    "dynamodb": functools.partial(mixed_load, "DynamoDB", "linearizable"),
+    "native-linearizable": functools.partial(mixed_load, "Native", "linearizable"),
+    "native-lww": functools.partial(mixed_load, "Native", "lww"),
 }
 MEASUREMENTS: dict[str, Measurement] = {
     **THROUGHPUT,
@@ -297,6 +271,7 @@ MEASUREMENTS: dict[str, Measurement] = {
     "dynalite": dynalite,
     "memcached": memcached,
     "types-and-queues": types_and_queues,
+    "applications": application_waits,
     "feed": change_feed,
     "transactions": across_partitions,
     "overload": overload_and_failover,

@@ -5,6 +5,8 @@ The figures in README.md are copied from that page's throughput table.
 `make performance` builds and installs what this needs, and runs it. Use an idle machine.
 The results are kept in build/performance/COMMIT, so an interrupted run resumes.
 To repeat a measurement, delete its file there.
+
+With --only, the other tables stay as they are, and each new table names its own commit.
 """
 
 import argparse
@@ -30,6 +32,8 @@ from tests.harness.programs import ROOT
 
 PAGES = "docs/reference/performance.md", "README.md"
 PROGRAMS = "coveyd", "covey", "covey-bench"
+# The options of --only. The throughput table can only be measured as a whole.
+SELECTIONS = ["throughput", *(x for x in MEASUREMENTS if x not in THROUGHPUT)]
 # The protocol and policy of the throughput table's rows that the README shows.
 HEADLINES = ["Redis", "`linearizable`"], ["DynamoDB", "`linearizable`"], ["Native", "`lww`"]
 
@@ -99,24 +103,25 @@ def headlines(throughput_block: str) -> str:
 
 
 def filled_pages(root: pathlib.Path, tables: Tables, origin: str,
-                 only_throughput: bool = False) -> dict[pathlib.Path, str]:
+                 is_partial: bool = False) -> dict[pathlib.Path, str]:
     """Raises ValueError unless every block has a table, and every table a block.
 
-    With `only_throughput`, the other tables stay, and so does the block that names their commit.
+    With `is_partial`, the blocks without a table stay, and each table names its own origin.
     """
     pages = {root / x: (root / x).read_text() for x in PAGES}
     present = read_blocks(pages[root / PAGES[0]])
     if unused := set(tables).difference(present):
         raise ValueError(f"add markers for these blocks to {PAGES[0]}: {', '.join(sorted(unused))}")
-    measured = {name: str(x) for name, x in tables.items()} | {"origin": origin}
-    blocks = present if only_throughput else measured
-    blocks["throughput"] = f"{tables['throughput']}\n\n{origin}"
+    blocks = present if is_partial else {"origin": origin}
+    for name, table in tables.items():
+        # The README quotes the origin of the throughput table.
+        blocks[name] = f"{table}\n\n{origin}" if is_partial or name == "throughput" else str(table)
     blocks["headlines"] = headlines(blocks["throughput"])
     return {file: replace_blocks(text, blocks) for file, text in pages.items()}
 
 
 def publish(root: pathlib.Path, programs: pathlib.Path,
-            measurements: dict[str, Measurement], only_throughput: bool = False) -> None:
+            measurements: dict[str, Measurement], is_partial: bool = False) -> None:
     commit = clean_commit(root)
     check_programs(programs, commit)
     folder = root / "build/performance" / commit
@@ -129,9 +134,15 @@ def publish(root: pathlib.Path, programs: pathlib.Path,
         print(f"{minutes:2}:{seconds:02} [{number}/{len(measurements)}] {name}", flush=True)
         results.append(measure_or_resume(folder / f"{name}.json", machine, programs, measure))
     origin = f"Measured at commit {commit} on {machine}."
-    for file, text in filled_pages(root, join(results), origin, only_throughput).items():
+    for file, text in filled_pages(root, join(results), origin, is_partial).items():
         file.write_text(text)
     print(f"Wrote {' and '.join(PAGES)} after {(time.monotonic() - start) / 60:.1f} minutes.")
+
+
+def selected(names: list[str]) -> dict[str, Measurement]:
+    """`names` are of SELECTIONS."""
+    wanted = [*names, *(THROUGHPUT if "throughput" in names else [])]
+    return {name: x for name, x in MEASUREMENTS.items() if name in wanted}
 
 
 def smoke(names: list[str]) -> None:
@@ -155,13 +166,13 @@ def main() -> None:
         help="only check that these measurements, or all, work with any build: %(choices)s",
     )
     parser.add_argument(
-        "--throughput", "--headlines", action="store_true",
-        help="measure only the throughput table, which the README quotes; needs no other store",
+        "--only", nargs="+", choices=SELECTIONS, metavar="NAME",
+        help="measure and rewrite only the tables of these measurements: %(choices)s",
     )
     asked = parser.parse_args()
-    if not asked.throughput and (missing := missing_programs()):
+    if not (asked.only or asked.smoke) and (missing := missing_programs()):
         sys.exit(f"performance: {', '.join(missing)} not found; run make performance")
-    measurements = THROUGHPUT if asked.throughput else MEASUREMENTS
+    measurements = selected(asked.only or SELECTIONS)
     for number in signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, signal.default_int_handler)
     # /tmp may be in memory, where a sync costs nothing.
@@ -172,7 +183,7 @@ def main() -> None:
             if asked.smoke is not None:
                 smoke(asked.smoke or list(measurements))
             else:
-                publish(ROOT, BIN, measurements, asked.throughput)
+                publish(ROOT, BIN, measurements, bool(asked.only))
         except KeyboardInterrupt:
             sys.exit("performance: interrupted; run it again to continue")
         except (AssertionError, OSError, RuntimeError, ValueError,

@@ -104,12 +104,24 @@ class PublishTest(unittest.TestCase):
         self.page.write_text(others + block("throughput"))
         self.commit()
         measurements = {"first": lambda _: self.row("linearizable")}
-        performance.publish(self.root, self.root, measurements, only_throughput=True)
+        performance.publish(self.root, self.root, measurements, is_partial=True)
         self.assertIn(others, self.page.read_text())
         for file, name in (self.page, "throughput"), (self.readme, "headlines"):
             written = read_blocks(file.read_text())[name]
             self.assertIn("| Redis | `linearizable` | 1,000 |", written)
             self.assertIn(f"Measured at commit {self.hash}", written)
+
+    def test_a_selected_table_names_its_commit_and_leaves_the_readme_alone(self):
+        self.publish()
+        self.page.write_text(self.page.read_text() + block("peers"))
+        self.commit()
+        before, readme = read_blocks(self.page.read_text()), self.readme.read_text()
+        measurements = {"peers": lambda _: {"peers": Table(["A"])}}
+        performance.publish(self.root, self.root, measurements, is_partial=True)
+        after = read_blocks(self.page.read_text())
+        self.assertIn(f"| A |\n| --- |\n\nMeasured at commit {self.hash}", after["peers"])
+        self.assertEqual(after | {"peers": "old"}, before)
+        self.assertEqual(self.readme.read_text(), readme)
 
     def test_an_interrupted_run_changes_no_page_and_resumes(self):
         self.interrupt()
@@ -167,6 +179,11 @@ class PublishTest(unittest.TestCase):
 
 
 class PagesTest(unittest.TestCase):
+    def test_the_throughput_table_is_selected_with_all_of_its_rows(self):
+        self.assertEqual(list(performance.selected(["feed", "throughput"])),
+                         [*performance.THROUGHPUT, "feed"])
+        self.assertEqual(performance.selected(performance.SELECTIONS), performance.MEASUREMENTS)
+
     def test_a_ratio_is_that_of_the_medians_and_not_the_median_of_the_rounds(self):
         self.assertEqual(ratio_of_medians([2, 4, 9], [4, 1, 3]), "1.33 (0.50-4.00)")
 
