@@ -299,7 +299,7 @@ performance: setup-all configure ## Measure and write the figures of docs/refere
 	@scripts/setup-debian.sh peers
 	@test -x build/dynalite/node_modules/.bin/dynalite || \
 	  npm install --prefix build/dynalite --no-audit --no-fund --ignore-scripts dynalite@4.0.0
-	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench covey_peer_load
+	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench covey_peer_load covey_counts_shim
 	@bench/performance.py $(if $(SMOKE),--smoke)
 
 .PHONY: hundred-nodes

@@ -1,6 +1,9 @@
 #include "covey/storage/row_cache.hpp"
 
+#include "covey/core/base/check.hpp"
+
 #include <algorithm>
+#include <cstdlib>
 #include <cstring>
 
 namespace covey::storage {
@@ -32,13 +35,22 @@ char* copy(std::string_view bytes, char* to) {
 
 row_cache::row_cache(size_t capacity, uint64_t written)
   : capacity_(capacity), bytes_(new char[capacity]),
-    groups_(capacity / bytes_a_place / group_size + 1),
+    group_memory_(nullptr, std::free),
+    group_count_(capacity / bytes_a_place / group_size + 1),
     next_(capacity + written),
-    lap_start_(capacity == 0 ? next_ : next_ - next_ % capacity) {}
+    lap_start_(capacity == 0 ? next_ : next_ - next_ % capacity) {
+  // One more leaves room for the alignment.
+  auto room = (group_count_ + 1) * sizeof(group);
+  auto* first = std::calloc(room, 1);
+  COVEY_CHECK(first != nullptr);
+  group_memory_.reset(first);
+  groups_ = static_cast<group*>(
+    std::align(alignof(group), room - sizeof(group), first, room));
+}
 
 inline size_t row_cache::group_of(uint64_t hash) const {
   // A multiplication is much faster than a division.
-  return (hash & UINT32_MAX) * groups_.size() >> 32;
+  return (hash & UINT32_MAX) * group_count_ >> 32;
 }
 
 inline bool row_cache::is_alive(place x) const {
@@ -139,7 +151,7 @@ void row_cache::forget(std::string_view key) {
 }
 
 void row_cache::clear() {
-  std::fill(groups_.begin(), groups_.end(), group{});
+  std::fill_n(groups_, group_count_, group{});
   next_ = lap_start_ = capacity_;
 }
 

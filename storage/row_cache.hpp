@@ -75,7 +75,10 @@ private:
   size_t capacity_;
   /// Memory that no row has had yet is not touched.
   std::unique_ptr<char[]> bytes_;
-  std::vector<group> groups_;
+  /// Likewise, because it comes zeroed from the system.
+  std::unique_ptr<void, void (*)(void*)> group_memory_;
+  size_t group_count_;
+  group* groups_ = nullptr;
   uint64_t next_;
   /// The position of the first byte of the ring, in the lap of `next_`.
   uint64_t lap_start_;

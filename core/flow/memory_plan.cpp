@@ -81,7 +81,8 @@ memory_plan plan_at_level(const memory_request& request, uint64_t cache_mb,
 memory_plan plan_memory(const memory_request& request) {
   if (request.limit_mb == 0) {
     auto cache_mb
-      = std::max(memory_plan{}.cache_mb, cache_mb_per_shard * request.shards);
+      = std::max({memory_plan{}.cache_mb, cache_mb_per_shard * request.shards,
+                  request.machine_mb / 8});
     auto x
       = plan_at_level(request, request.cache_mb.value_or(cache_mb), full_level);
     x.scripts_mb = 0;

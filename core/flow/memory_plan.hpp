@@ -11,6 +11,8 @@ namespace covey::core {
 struct memory_request {
   /// 0: there is no limit.
   uint64_t limit_mb = 0;
+  /// Physical memory, or 0. Without a limit, only the cache follows it.
+  uint64_t machine_mb = 0;
   uint32_t workers = 1;
   uint32_t shards = 1;
   /// Budgets of the size of `memory_plan::answers_mb`: two for the native port
@@ -30,7 +32,7 @@ struct memory_request {
 /// The initial values are those of a node without a limit. None of them has to
 /// match on other nodes, or limits the size of a value or request.
 struct memory_plan {
-  /// storage.cache-mb. More with over five shards.
+  /// storage.cache-mb. More with over five shards, or over 2 GiB of memory.
   uint64_t cache_mb = 256;
   /// limits.inflight-mb.
   uint64_t inflight_mb = 256;

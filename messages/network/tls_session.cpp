@@ -4,7 +4,6 @@
 #include "covey/messages/network/certificate_facts.hpp"
 
 #include <cerrno>
-#include <csignal>
 #include <cstring>
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
@@ -14,21 +13,8 @@ namespace covey::network {
 
 namespace {
 
-/// OpenSSL writes to sockets without MSG_NOSIGNAL. Blocked, the signal stays
-/// pending for the thread that does the I/O, and harms nobody.
-void block_sigpipe() {
-  static thread_local const auto done = [] {
-    sigset_t signals;
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGPIPE);
-    return pthread_sigmask(SIG_BLOCK, &signals, nullptr) == 0;
-  }();
-  static_cast<void>(done);
-}
-
 /// Errors that another connection left behind would be taken for ours.
 void prepare() {
-  block_sigpipe();
   // Clearing costs far more than looking, even if there is nothing to clear.
   if (ERR_peek_error() != 0)
     ERR_clear_error();
@@ -64,8 +50,11 @@ core::transport_identity tls_session::peer() const {
           core::canonical_serial(serial_text_of(*certificate)).value_or("")};
 }
 
-tls_session::tls_session(ssl_ptr ssl, int socket) : ssl_(std::move(ssl)) {
-  SSL_set_fd(ssl_.get(), socket);
+tls_session::tls_session(ssl_ptr ssl, int socket)
+  : socket_{socket}, ssl_(std::move(ssl)) {
+  // Without it, the handshake fails.
+  auto* bio = socket_.open();
+  SSL_set_bio(ssl_.get(), bio, bio);
 }
 
 io_step tls_session::shake_hands() {
@@ -83,28 +72,9 @@ io_step tls_session::write(const void* bytes, size_t size, size_t& moved) {
   return result_of(SSL_write_ex(ssl_.get(), bytes, size, &moved));
 }
 
-long tls_session::watch_socket(
-  BIO* socket, int what, const char* /*bytes*/, size_t size, int /*number*/,
-  long /*long_number*/, int result,
-  // NOLINTNEXTLINE(readability-non-const-parameter)
-  size_t* moved) {
-  if ((what & ~BIO_CB_RETURN) != BIO_CB_READ)
-    return result;
-  auto* self = reinterpret_cast<tls_session*>(BIO_get_callback_arg(socket));
-  if (what != BIO_CB_READ) {
-    self->is_socket_paused_ = result > 0 && *moved < size;
-  } else if (self->is_socket_paused_) {
-    BIO_set_retry_read(socket);
-    return -1;
-  }
-  return result;
-}
-
 void tls_session::read_ahead() {
   SSL_set_read_ahead(ssl_.get(), 1);
-  auto* socket = SSL_get_rbio(ssl_.get());
-  BIO_set_callback_arg(socket, reinterpret_cast<char*>(this));
-  BIO_set_callback_ex(socket, watch_socket);
+  socket_.pauses = true;
 }
 
 bool tls_session::has_buffered_input() const {

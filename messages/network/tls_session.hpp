@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/access/permissions.hpp"
 #include "covey/messages/network/openssl_ptr.hpp"
+#include "covey/messages/network/tls_socket.hpp"
 
 #include <cstddef>
 #include <string>
@@ -30,6 +31,8 @@ class tls_session {
 public:
   /// `ssl` knows which side it is.
   tls_session(ssl_ptr ssl, int socket);
+  tls_session(const tls_session&) = delete;
+  tls_session& operator=(const tls_session&) = delete;
 
   io_step shake_hands();
   /// Moves at most `size` bytes, at least one if done, and says how many.
@@ -37,20 +40,19 @@ public:
   io_step write(const void* bytes, size_t size, size_t& moved);
   /// From now on one system call reads all records that have arrived. After a
   /// call that has emptied the socket, `read` uses only what is buffered until
-  /// `resume_socket`. The handshake must be over, and the session must not
-  /// move.
+  /// `resume_socket`. The handshake must be over.
   void read_ahead();
   void resume_socket() {
-    is_socket_paused_ = false;
+    socket_.is_paused = false;
   }
   void pause_socket() {
-    is_socket_paused_ = true;
+    socket_.is_paused = true;
   }
   /// Whether bytes were received and not read. The socket does not show them.
   bool has_buffered_input() const;
   /// Whether `read` would certainly want to wait for the socket.
   bool is_drained() const {
-    return is_socket_paused_ && !has_buffered_input();
+    return socket_.is_paused && !has_buffered_input();
   }
   /// The peer may end its output without saying so in TLS. Only for protocols
   /// that notice a truncated message themselves.
@@ -71,15 +73,11 @@ public:
   bool allows_plaintext = false;
 
 private:
-  /// OpenSSL calls it before and after each use of the socket.
-  static long watch_socket(BIO* socket, int what, const char* bytes,
-                           size_t size, int number, long long_number,
-                           int result, size_t* moved);
   io_step result_of(int code);
 
+  tls_socket socket_;
   ssl_ptr ssl_;
   std::string reason_;
-  bool is_socket_paused_ = false;
 };
 
 } // namespace covey::network

@@ -335,7 +335,7 @@ parse_result print_reference(const std::string& name) {
 
 parse_result parse_node_config(const std::vector<std::string>& arguments,
                                const std::vector<std::string>& environment,
-                               uint64_t detected_mb) {
+                               uint64_t detected_mb, uint64_t machine_mb) {
   auto line = parse_arguments(arguments);
   if (line.help)
     return printed(help_text());
@@ -366,7 +366,7 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
     input.finish(file);
   if (!input.errors.empty())
     return failed(std::move(input.errors));
-  derive_memory(input.draft.config, input.draft.given, detected_mb);
+  derive_memory(input.draft.config, input.draft.given, detected_mb, machine_mb);
   if (line.dump)
     return printed(dump_text(input.draft));
   parse_result result;
@@ -381,7 +381,8 @@ parse_result parse_node_config(int argc, const char* const* argv) {
   for (auto* const* entry = ::environ; *entry != nullptr; ++entry)
     environment.emplace_back(*entry);
   return parse_node_config(std::vector<std::string>{argv + 1, argv + argc},
-                           environment, detected_memory_mb());
+                           environment, detected_memory_mb(),
+                           machine_memory_mb());
 }
 
 core::port_keyspaces configured_ports(const node_config& config) {

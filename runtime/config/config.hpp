@@ -147,9 +147,11 @@ inline constexpr const char* version = core::build_version;
 parse_result parse_node_config(int argc, const char* const* argv);
 
 /// The same, without the program's name. `environment` has "NAME=VALUE"
-/// entries, and `detected_mb` is the cgroup's memory limit, or 0.
+/// entries, and `detected_mb` is the cgroup's memory limit, or 0. `machine_mb`
+/// is the physical memory, or 0.
 parse_result parse_node_config(const std::vector<std::string>& arguments,
                                const std::vector<std::string>& environment = {},
-                               uint64_t detected_mb = 0);
+                               uint64_t detected_mb = 0,
+                               uint64_t machine_mb = 0);
 
 } // namespace covey::runtime

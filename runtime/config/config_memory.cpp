@@ -61,15 +61,20 @@ void adopt_memory_plan(node_config& config, const core::memory_plan& plan) {
 
 } // namespace
 
+uint64_t machine_memory_mb() {
+  return static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES))
+           * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE))
+         >> 20;
+}
+
 uint64_t detected_memory_mb() {
-  auto machine = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES))
-                 * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-  return std::min(memory_limit(), machine) >> 20;
+  return std::min(memory_limit() >> 20, machine_memory_mb());
 }
 
 void derive_memory(node_config& config, const std::set<std::string>& given,
-                   uint64_t detected_mb) {
+                   uint64_t detected_mb, uint64_t machine_mb) {
   core::memory_request request;
+  request.machine_mb = machine_mb;
   request.limit_mb
     = config.limits.memory_mb != 0 ? config.limits.memory_mb : detected_mb;
   request.workers = worker_count(config.runtime.workers, usable_cores());

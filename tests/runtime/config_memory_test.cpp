@@ -36,6 +36,22 @@ CAF_TEST(without a limit the declared defaults apply) {
   CAF_CHECK_EQUAL(memory_summary(x) + memory_warning(x), "");
 }
 
+CAF_TEST(without a limit only the cache follows the machine) {
+  auto on = [](uint64_t machine_mb, text_list flags = {}) {
+    flags.emplace_back("--runtime.workers=2");
+    return parse_node_config(flags, {}, 0, machine_mb).config.value();
+  };
+  auto x = on(32 << 10);
+  CAF_CHECK_EQUAL(x.storage.cache_mb, 4096U);
+  CAF_CHECK_EQUAL(x.limits.answers_mb, 256U);
+  x = on(1024);
+  CAF_CHECK_EQUAL(x.storage.cache_mb, 256U);
+  x = on(32 << 10, {"--storage.cache-mb=100"});
+  CAF_CHECK_EQUAL(x.storage.cache_mb, 100U);
+  x = on(32 << 10, {"--limits.memory-mb=4096"});
+  CAF_CHECK_EQUAL(x.storage.cache_mb, 512U);
+}
+
 CAF_TEST(the setting overrides the detected limit) {
   CAF_CHECK_EQUAL(under(4096).storage.cache_mb, 512U);
   CAF_CHECK(has(memory_summary(under(4096)), "4096 MB, from the cgroup"));

@@ -65,18 +65,23 @@ std::optional<element_changes> changed_elements(database& db,
   auto prefix = row_key::elements(db.totals().generation, head.collection);
   changed_rows rows;
   const auto& all = db.changes().changes();
+  auto has_buckets
+    = head.kind != value_kind::list && head.kind != value_kind::stream;
+  element_changes result;
   for (auto i = all.lower_bound(prefix);
-       i != all.end() && i->first.compare(0, prefix.size(), prefix) == 0; ++i)
-    rows.push_back(
-      {std::string_view{i->first}.substr(prefix.size()), !i->second.value});
+       i != all.end() && i->first.compare(0, prefix.size(), prefix) == 0; ++i) {
+    auto name = std::string_view{i->first}.substr(prefix.size());
+    if (!has_buckets)
+      rows.push_back({name, !i->second.value});
+    else if (static_cast<uint8_t>(name.front()) < 0x80)
+      result.spans.push_back(span_of_element(name));
+    else
+      break;
+  }
   if (head.kind == value_kind::list)
     return lists::changed_elements(rows, old_value);
   if (head.kind == value_kind::stream)
     return streams::changed_elements(rows, old_value, value);
-  element_changes result;
-  for (const auto& row : rows)
-    if (static_cast<uint8_t>(row.name.front()) < 0x80)
-      result.spans.push_back(span_of_element(row.name));
   return result;
 }
 

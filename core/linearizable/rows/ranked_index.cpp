@@ -12,10 +12,42 @@ constexpr size_t max_node_entries = 32;
 /// DO NOT CHANGE: a key of this size or more has an overflow row.
 constexpr size_t inline_key_bytes = 64;
 
+/// The first 8 bytes as a number, with zeros after the end.
+uint64_t leading_word(std::string_view key) {
+  uint64_t result = 0;
+  key.copy(reinterpret_cast<char*>(&result), sizeof(result));
+  return be64toh(result);
+}
+
+/// Passes the entries of a node that are certainly less than a key with this
+/// `leading_word`, without decoding them. Returns the offset of the last one,
+/// or 0.
+size_t skip_smaller_entries(std::string_view entries, bool is_leaf,
+                            uint64_t key_word) {
+  size_t result = 0;
+  for (size_t at = 0; at + sizeof(key_word) < entries.size();) {
+    size_t size = static_cast<uint8_t>(entries[at]);
+    uint64_t word = 0;
+    std::memcpy(&word, &entries[at + 1], sizeof(word));
+    word = be64toh(word);
+    if (size < sizeof(word))
+      word &= ~(UINT64_MAX >> 8 * size);
+    if (size >= inline_key_bytes || word >= key_word)
+      break;
+    result = at;
+    at += 1 + size;
+    for (auto varints = is_leaf ? 0 : 2; varints > 0 && at < entries.size();)
+      varints -= static_cast<uint8_t>(entries[at++]) < 0x80 ? 1 : 0;
+  }
+  return result;
+}
+
 } // namespace
 
-std::string ranked_index::row_of(uint64_t id) const {
-  return row_key::numbered(prefix_, id);
+std::string_view ranked_index::row_of(uint64_t id) {
+  auto big_endian = htobe64(id);
+  std::memcpy(&row_[row_.size() - sizeof(id)], &big_endian, sizeof(id));
+  return row_;
 }
 
 ranked_index::node& ranked_index::load(uint64_t id,
@@ -37,7 +69,7 @@ ranked_index::node& ranked_index::load(uint64_t id,
   }
   result.level = own_level;
   result.entries.reserve(in.remaining() + inline_key_bytes);
-  result.entries = in.raw(in.remaining());
+  byte_writer{result.entries}.raw(in.raw(in.remaining()));
   return result;
 }
 
@@ -95,16 +127,7 @@ std::string_view ranked_index::full_key(const entry& x) {
   return result;
 }
 
-[[gnu::always_inline]] inline int ranked_index::compare(const entry& x,
-                                                        std::string_view key) {
-  // The keys of one node usually differ within their first bytes.
-  constexpr size_t word = sizeof(uint64_t);
-  if (x.key.size() >= word && key.size() >= word) {
-    auto left = byte_reader{x.key}.u64();
-    auto right = byte_reader{key}.u64();
-    if (left != right)
-      return left < right ? -1 : 1;
-  }
+int ranked_index::compare(const entry& x, std::string_view key) {
   auto result = x.key.compare(key.substr(0, inline_key_bytes));
   return result == 0 && x.overflow != 0 ? full_key(x).compare(key) : result;
 }
@@ -145,21 +168,37 @@ void ranked_index::rewrite(cursor& x) {
   x.end = x.begin + bytes.size();
 }
 
+void ranked_index::set_count(cursor& x, uint64_t count) {
+  // Usually only the lowest seven bits change, which are the first byte.
+  auto is_small_change = count >> 7 == x.found.count >> 7;
+  x.found.count = count;
+  if (!is_small_change)
+    return rewrite(x);
+  auto at = x.end - 1;
+  for (auto rest = count >> 7; rest != 0; rest >>= 7)
+    --at;
+  x.at->entries[at] = static_cast<char>(count < 0x80 ? count : count | 0x80);
+}
+
 ranked_index::path ranked_index::find(std::string_view key) {
+  auto key_word = leading_word(key);
   auto* next = &load(0);
   path result;
   result.reserve(next->level + 1U);
-  while (next->level > 0) {
-    auto here = first_of(*next);
+  for (;; next = &child_of(result.back())) {
+    auto& here = result.emplace_back();
+    here.at = next;
+    here.begin = here.end
+      = skip_smaller_entries(next->entries, next->level == 0, key_word);
+    if (next->level == 0) {
+      while (advance(here) && compare(here.found, key) < 0) {
+      }
+      return result;
+    }
+    advance(here);
     for (auto x = here; advance(x) && compare(x.found, key) <= 0;)
       here = x;
-    next = &child_of(result.emplace_back(here));
   }
-  cursor x{next};
-  while (advance(x) && compare(x.found, key) < 0) {
-  }
-  result.push_back(x);
-  return result;
 }
 
 bool ranked_index::is_at(const cursor& leaf, std::string_view key) {
@@ -175,8 +214,12 @@ uint64_t ranked_index::size() {
 
 uint64_t ranked_index::rank(std::string_view key) {
   uint64_t result = 0;
-  for (const auto& x : find(key))
+  for (const auto& step : find(key)) {
+    cursor x{step.at};
+    while (advance(x) && x.begin < step.begin) {
+    }
     result += x.keys_before;
+  }
   return result;
 }
 
@@ -230,10 +273,8 @@ bool ranked_index::insert(std::string_view key) {
   for (auto x = steps.rbegin(); x != steps.rend(); ++x) {
     auto& here = *x->at;
     here.changed = true;
-    if (here.level > 0) {
-      x->found.count += 1 - (added ? added->count : 0);
-      rewrite(*x);
-    }
+    if (here.level > 0)
+      set_count(*x, x->found.count + 1 - (added ? added->count : 0));
     if (!added)
       continue;
     std::string bytes;
@@ -254,7 +295,7 @@ bool ranked_index::insert(std::string_view key) {
 
 bool ranked_index::erase(std::string_view key) {
   auto steps = find(key);
-  if (!is_at(steps.back(), key))
+  if (!is_at(steps.back(), key) || db_.status() != operation_status::ok)
     return false;
   erase_at(steps);
   return true;
@@ -286,8 +327,8 @@ std::string_view ranked_index::take(uint64_t rank) {
 void ranked_index::erase_at(path& steps) {
   for (auto& x : steps) {
     x.at->changed = true;
-    if (--x.found.count > 0) {
-      rewrite(x);
+    if (x.found.count > 1) {
+      set_count(x, x.found.count - 1);
       continue;
     }
     release_key(x.found);
@@ -339,21 +380,19 @@ std::vector<std::string> ranked_index::range(uint64_t first, uint64_t count) {
 }
 
 void ranked_index::save() {
-  constexpr size_t max_header_bytes = 11;
   for (auto& [id, x] : nodes_) {
-    if (!std::exchange(x.changed, false))
+    if (!x.changed)
       continue;
     std::optional<std::string> row;
     if (!x.entries.empty()) {
-      row.emplace().reserve(max_header_bytes + x.entries.size());
-      byte_writer out{*row};
-      out.u8(x.level);
+      std::string header(1, static_cast<char>(x.level));
       if (id == 0)
-        out.varint(last_id_);
-      out.raw(x.entries);
+        byte_writer{header}.varint(last_id_);
+      row = std::move(x.entries.insert(0, header));
     }
     db_.put_row(row_of(id), std::move(row));
   }
+  nodes_.clear();
 }
 
 } // namespace covey::core

@@ -25,8 +25,8 @@ public:
   using visitor = std::function<bool(std::string_view key)>;
 
   /// The index owns all rows that begin with `prefix`. An empty one has none.
-  ranked_index(database& db, std::string prefix)
-    : db_(db), prefix_(std::move(prefix)) {}
+  ranked_index(database& db, std::string_view prefix)
+    : db_(db), row_(row_key::numbered(prefix, 0)) {}
 
   uint64_t size();
   /// Returns false if the key was present already.
@@ -69,7 +69,7 @@ private:
     size_t begin = 0;
     size_t end = 0;
     entry found{};
-    /// The keys below the earlier entries of the node.
+    /// The keys below the entries that the cursor has passed.
     uint64_t keys_before = 0;
 
     bool is_valid() const {
@@ -80,7 +80,8 @@ private:
   /// first that is not less.
   using path = std::vector<cursor>;
 
-  std::string row_of(uint64_t id) const;
+  /// Valid until the next call.
+  std::string_view row_of(uint64_t id);
   node& load(uint64_t id, std::optional<uint8_t> level = std::nullopt);
   node& child_of(const cursor& parent);
   cursor first_of(node& x);
@@ -93,6 +94,7 @@ private:
   static void append_entry(const entry& x, uint8_t level, std::string& out);
   /// Replaces the entry at `x` with `x.found`, and updates `x.end`.
   static void rewrite(cursor& x);
+  static void set_count(cursor& x, uint64_t count);
   path find(std::string_view key);
   bool is_at(const cursor& leaf, std::string_view key);
   size_t count_entries(node& x);
@@ -104,7 +106,8 @@ private:
                    const visitor& f);
 
   database& db_;
-  std::string prefix_;
+  /// The prefix, and the ID of the last row that was used.
+  std::string row_;
   /// The last ID of a node or overflow row. The root has ID 0 and stores it.
   uint64_t last_id_ = 0;
   std::map<uint64_t, node> nodes_;
