@@ -68,6 +68,7 @@ void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
   auto max_age_us = std::min(options_.max_age_us,
                              has_quota ? max_age_with_quota_us : UINT64_MAX);
   buffer_.share_memory();
+  is_due_ = is_due_ || buffer_.is_full();
   ticked_us_ = now_us;
   has_ticked_ = true;
   may_collect_ = true;

@@ -14,6 +14,11 @@ uint64_t layout_of(const core::keyspace* ks) {
   return ks != nullptr ? core::layout_version(*ks) : 0;
 }
 
+bool has_no_replies(const client_answer& x) {
+  static const auto empty = core::encode(core::reply::array());
+  return x.code == errc::none && x.reply.view() == empty;
+}
+
 } // namespace
 
 void call_pipeline::add(pending_call& x, const core::keyspace* ks) {
@@ -97,10 +102,14 @@ void call_pipeline::send_to_key(call_lane& from) {
 
 void call_pipeline::complete(keyspace_host& host, call_lane& first,
                              client_answer& response) {
-  if (first.omits_sources && response.code == errc::none
-      && response.reply.view() == core::encode(core::reply::array())) {
-    first.must_send_sources = true;
-    return first.owner->resume(first, false);
+  if ((first.omits_sources || first.next != nullptr)
+      && has_no_replies(response)) {
+    for (auto* next = &first; next != nullptr;) {
+      auto& lane = *std::exchange(next, next->next);
+      lane.must_send_sources = true;
+      lane.owner->resume(lane, false);
+    }
+    return;
   }
   size_t sent = 0;
   for (const auto* lane = &first; lane != nullptr; lane = lane->next)

@@ -105,6 +105,7 @@ void leader_requests::send(const request& x) {
   for (const auto& [name, text] : sources_)
     list.sources.emplace_back(name, *text);
   sources_.clear();
+  list.waiter = lane.next != nullptr && !x.writes ? core::shared_reads : 0;
   auto& lines = list.commands;
   lines.resize(x.calls);
   auto swap_arguments = [&] {

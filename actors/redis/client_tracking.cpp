@@ -25,16 +25,6 @@ void push_to(redis_host& host, redis_session& session, const reply& message) {
   session.deliver(host.pubsub().subscribers().share(std::move(bytes)));
 }
 
-/// A tracked read delays invalidations until its reply.
-bool may_block(const redis_request& request) {
-  if (!request.spec->has(flag::blocks_by_option))
-    return request.spec->has(flag::blocking);
-  for (const auto& argument : request.arguments)
-    if (auto word = core::lower(argument); word == "block" || word == "streams")
-      return word == "block";
-  return false;
-}
-
 /// Returns false if this worker has no such client.
 bool push_invalidation(redis_host& host, uint64_t client, const reply& keys) {
   auto i = host.sessions().find(client);
@@ -110,8 +100,10 @@ void client_tracking::note_keys(const redis_client& client,
   auto& state = clients_.at(client.id);
   const auto& options = state.options;
   auto may_cache = options.opts_in ? state.has_exception : !state.has_exception;
+  // A tracked read delays invalidations until its reply, so it must not block.
   auto reads = may_cache && (!spec.writes || spec.has(flag::script))
-               && !may_block(request) && !spec.has(flag::watches);
+               && !may_block(spec, request.arguments)
+               && !spec.has(flag::watches);
   auto is_reported = has_leaders(host_, host_.keyspace_id_of(database));
   std::set<uint64_t> affected;
   // The client must not read its old value after the reply to its write.

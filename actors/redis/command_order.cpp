@@ -14,9 +14,6 @@ constexpr size_t max_scripts_in_flight = 16;
 /// A message that travels with writes is stored in the log with their results.
 constexpr size_t max_pipelined_message_bytes = 64 << 10;
 
-constexpr uint32_t runs_alone_flags
-  = flag::exclusive | flag::blocking | flag::spans_workers;
-
 } // namespace
 
 bool command_order::may_start(const redis_request& request,
@@ -31,7 +28,10 @@ bool command_order::may_start(const redis_request& request,
     return true;
   if (spec.has(flag::runs_queue) && is_pipelined_block(host_, connection_))
     return join_pipeline(claim);
-  if (spec.has(runs_alone_flags))
+  claim.runs_alone
+    = spec.has(flag::exclusive | flag::spans_workers)
+      || (spec.has(flag::blocking) && may_block(spec, request.arguments));
+  if (claim.runs_alone)
     return replies.empty();
   if (spec.has(flag::publishes))
     return may_publish(request, replies, claim);
@@ -88,7 +88,7 @@ void command_order::begin(uint64_t number, const core::command_spec& spec,
   scripts_ += claim.is_script ? 1 : 0;
   if (!spec.has(flag::publishes) || claim.joins_pipeline)
     first_publisher_ = number + 1;
-  if (spec.has(runs_alone_flags) && !claim.joins_pipeline)
+  if (claim.runs_alone)
     alone_ = number;
   connection_.keyspace.order().begin(claim.keys);
 }

@@ -14,6 +14,7 @@ struct command_claim {
   key_order::claim keys;
   /// It counts toward the limit of scripts in flight.
   bool is_script = false;
+  bool runs_alone = false;
   /// It is an EXEC or a PUBLISH that travels with the calls before it.
   bool joins_pipeline = false;
   /// Set if the command is one procedure call, unless it runs alone.

@@ -79,16 +79,6 @@ core::shared_message_ptr local_subscribers::share(std::string bytes) {
   return result;
 }
 
-int64_t local_subscribers::count_receivers(const publication& x) const {
-  const auto& [channel, payload, is_sharded] = x.message;
-  auto source = name_of(x.keyspace);
-  int64_t result = 0;
-  for (const auto& match : table.matches(channel, is_sharded))
-    for (auto id : match.entry->second)
-      result += may_receive(*host_.sessions().at(id), source) ? 1 : 0;
-  return result;
-}
-
 int64_t local_subscribers::deliver(const publication& x) {
   const auto& [channel, payload, is_sharded] = x.message;
   auto source = name_of(x.keyspace);

@@ -21,8 +21,6 @@ public:
 
   /// Returns the number of deliveries.
   int64_t deliver(const publication& x);
-  /// What `deliver` would return.
-  int64_t count_receivers(const publication& x) const;
   /// Unless `keyspace` is empty, it covers only the subscriptions made there.
   core::reply report(const core::subscription_survey& survey,
                      std::string_view keyspace) const;

@@ -1,6 +1,6 @@
 #include "covey/actors/redis/partition_commands.hpp"
 
-#include "covey/actors/redis/pubsub_commands.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
 
 #include <algorithm>
@@ -102,8 +102,6 @@ struct sent_command {
   size_t calls = 1;
 };
 
-using deferred_commands = std::vector<std::pair<size_t, redis_request>>;
-
 /// An EXEC that is ready for the leader, except for the replies that other
 /// workers contribute to.
 struct prepared_exec {
@@ -115,13 +113,12 @@ struct prepared_exec {
   size_t bytes = 0;
   /// The commands in `body`.
   std::vector<sent_command> sent;
-  /// Both are only for a block that joins the connection's pipeline.
-  call_messages messages = call_messages::none;
+  /// Only for a block that joins the connection's pipeline.
   std::vector<call_source> sources;
   /// With their positions, in reverse order. They run before the others.
-  deferred_commands deferred;
-  /// Likewise, but their receivers are counted after the commit.
-  deferred_commands publishers;
+  std::vector<std::pair<size_t, redis_request>> deferred;
+  /// The positions and channels of the PUBLISH commands.
+  std::vector<std::pair<size_t, std::string>> publishers;
   /// The next deferred command starts when both its predecessor has replied and
   /// the call that started it has returned.
   int awaited = 0;
@@ -135,36 +132,6 @@ void keep_reply(prepared_exec& exec, size_t position, reply x) {
 }
 
 using exec_ptr = std::shared_ptr<prepared_exec>;
-using exec_step = void (*)(redis_host&, const exec_ptr&);
-
-/// Runs in time slices, because matching patterns can be slow.
-void run_deferred(redis_host& host, const exec_ptr& exec, exec_step then) {
-  while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
-    if (!host.slicer().has_time())
-      return host.slicer().run(
-        [&host, exec, then, trace = host.traces().current_id()] {
-          request_traces::scope traced{host.traces(), trace};
-          run_deferred(host, exec, then);
-        });
-    auto [position, request] = std::move(exec->deferred.back());
-    exec->deferred.pop_back();
-    exec->awaited = 2;
-    auto keep = [&host, exec, then, i = position](reply x) {
-      keep_reply(*exec, i, std::move(x));
-      if (--exec->awaited == 0)
-        run_deferred(host, exec, then);
-    };
-    auto& [arguments, spec] = request;
-    if (spec->has(flag::publishes))
-      count_receivers(host, scope_of(host, *exec->client).keyspace,
-                      {arguments[1], {}, spec->has(flag::sharded)}, keep);
-    else
-      run_command(*spec, {host, *exec->client, std::move(arguments), keep});
-    if (--exec->awaited > 0)
-      return;
-  }
-  then(host, exec);
-}
 
 reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
   return [&host, exec](reply x) {
@@ -177,15 +144,36 @@ reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
                                   ? join_replies(*divided, &first, calls)
                                   : std::move(first);
     }
-    exec->bytes = 0;
-    exec->deferred.swap(exec->publishers);
-    run_deferred(host, exec, [](redis_host&, const exec_ptr& ended) {
-      ended->done(reply::array(std::move(ended->replies)));
-    });
+    for (const auto& [position, channel] : exec->publishers)
+      if (auto& count = exec->replies[position]; !count.is_error())
+        count.number = host.pubsub().take_deliveries(channel);
+    exec->done(reply::array(std::move(exec->replies)));
   };
 }
 
-void send_alone(redis_host& host, const exec_ptr& exec) {
+/// Runs them in time slices, because they can be slow, and then sends the
+/// block.
+void run_deferred(redis_host& host, const exec_ptr& exec) {
+  while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
+    if (!host.slicer().has_time())
+      return host.slicer().run(
+        [&host, exec, trace = host.traces().current_id()] {
+          request_traces::scope traced{host.traces(), trace};
+          run_deferred(host, exec);
+        });
+    auto [position, request] = std::move(exec->deferred.back());
+    exec->deferred.pop_back();
+    exec->awaited = 2;
+    auto keep = [&host, exec, i = position](reply x) {
+      keep_reply(*exec, i, std::move(x));
+      if (--exec->awaited == 0)
+        run_deferred(host, exec);
+    };
+    auto& [arguments, spec] = request;
+    run_command(*spec, {host, *exec->client, std::move(arguments), keep});
+    if (--exec->awaited > 0)
+      return;
+  }
   if (exec->bytes > max_bytes_at_gateway)
     return exec->done(discarded(too_large_at_gateway));
   keyspace_client keyspace{host, scope_of(host, *exec->client)};
@@ -199,10 +187,7 @@ void add_for_leader(const redis_call& call, size_t position,
   auto& [arguments, spec] = request;
   auto& body = exec.body;
   if (spec->has(flag::publishes))
-    exec.publishers.emplace_back(position,
-                                 std::vector{arguments[0], arguments[1]});
-  if (spec->has(flag::publishes | flag::script))
-    exec.messages = call_messages::some;
+    exec.publishers.emplace_back(position, arguments[1]);
   auto reference = scripts.share(*spec, arguments, body.calls);
   auto sources = exec.sources.size();
   if (reference == 0)
@@ -223,17 +208,20 @@ void add_for_leader(const redis_call& call, size_t position,
 
 } // namespace
 
-bool is_pipelined_block(const redis_host& host,
-                        const connection_state& connection) {
+bool is_pipelined_block(redis_host& host, const connection_state& connection) {
   if (!connection.multi.is_open()
       || connection.multi.bytes() > max_pipelined_block_bytes
       || !host.may_use(core::feature::pipelined_blocks))
     return false;
+  uint32_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
+  // A subscriber gets the earlier replies before a message of its own block.
+  if (host.pubsub().subscriptions().contains(connection.client.id))
+    needs_to_run_alone |= flag::publishes | flag::script;
   auto keys = connection.keyspace.group_keys();
   for (const auto& [key, token] : connection.watched.tokens)
     keys.add(key);
   for (const auto& x : connection.multi.requests()) {
-    if (x.spec->has(flag::exclusive | flag::spans_workers))
+    if (x.spec->has(needs_to_run_alone))
       return false;
     x.spec->for_each_key(x.arguments, [&keys](std::string_view key) {
       keys.add(key);
@@ -290,12 +278,12 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
   exec->done = std::move(call.done);
   exec->client = call.connection->shared_client();
   std::reverse(exec->deferred.begin(), exec->deferred.end());
-  std::reverse(exec->publishers.begin(), exec->publishers.end());
   if (!call.joins_pipeline)
-    return run_deferred(call.host, exec, send_alone);
-  call.connection->keyspace.call_block(std::move(body), exec->messages,
-                                       std::move(exec->sources),
-                                       finisher_of_exec(call.host, exec));
+    return run_deferred(call.host, exec);
+  call.connection->keyspace.call_block(
+    std::move(body),
+    exec->publishers.empty() ? call_messages::none : call_messages::some,
+    std::move(exec->sources), finisher_of_exec(call.host, exec));
 }
 
 } // namespace covey::redis

@@ -8,8 +8,7 @@ namespace covey::redis {
 
 /// Whether the connection's open transaction can be one call in the pipeline of
 /// its partition, instead of running alone.
-bool is_pipelined_block(const redis_host& host,
-                        const connection_state& connection);
+bool is_pipelined_block(redis_host& host, const connection_state& connection);
 
 /// Runs the commands as one atomic operation, unless a watched key has changed.
 /// A transaction that cannot be atomic is refused whole.

@@ -121,9 +121,7 @@ void publish_with_calls(redis_call& call, publication x) {
       else if (result.what == reply::kind::nil)
         publish_now(host, std::move(x), std::move(done));
       else
-        count_receivers(host, x.keyspace,
-                        {x.message.channel, {}, x.message.is_sharded},
-                        std::move(done));
+        done(reply::integer(host.pubsub().take_deliveries(x.message.channel)));
     });
 }
 
@@ -183,19 +181,6 @@ std::optional<reply> reply_to_subscriber(const redis_request& request) {
     return std::nullopt;
   return reply::array({reply::bulk("pong"),
                        reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
-}
-
-void count_receivers(redis_host& host, uint32_t keyspace,
-                     core::published_message message, reply_to done) {
-  if (is_long_channel(message.channel))
-    return done(reply::error(long_channel));
-  host.workers().sum(
-    [x = publication{keyspace, std::move(message)}](redis_host& worker) {
-      return worker.pubsub().subscribers().count_receivers(x);
-    },
-    [done = std::move(done)](int64_t count) {
-      done(reply::integer(count));
-    });
 }
 
 void add_pubsub_commands(command_rows& out) {

@@ -95,9 +95,10 @@ void pubsub_hub::dispatch(uint32_t keyspace, core::operation_events events,
   size_t bytes = 0;
   for (const auto& x : events.messages)
     bytes += x.channel.size() + x.payload.size() + sizeof(x);
-  committed_.push_back({keyspace, std::move(events.messages), 0,
-                        host_.memory().charge(), std::move(then)});
-  committed_.back().charge.resize(bytes);
+  committed_.push_back(std::make_shared<committed_messages>(
+    committed_messages{keyspace, std::move(events.messages),
+                       host_.memory().charge(), std::move(then)}));
+  committed_.back()->charge.resize(bytes);
   publish_committed();
 }
 
@@ -126,19 +127,32 @@ bool pubsub_hub::publish_committed() {
 }
 
 void pubsub_hub::publish_next_committed() {
-  auto& first = committed_.front();
-  publication next{first.keyspace, std::move(first.messages[first.next++])};
-  std::shared_ptr<committed_messages> ended;
-  if (first.next == first.messages.size()) {
-    ended = std::make_shared<committed_messages>(std::move(first));
+  auto first = committed_.front();
+  auto index = first->deliveries.size();
+  publication next{first->keyspace, std::move(first->messages[index])};
+  first->deliveries.emplace_back(next.message.channel, 0);
+  if (index + 1 == first->messages.size())
     committed_.pop_front();
-  }
   ++committed_in_flight_;
-  publish(std::move(next), [this, ended](int64_t) {
+  publish(std::move(next), [this, first, index](int64_t count) {
     --committed_in_flight_;
-    if (ended)
-      ended->then();
+    first->deliveries[index].second = count;
+    if (++first->delivered < first->messages.size())
+      return;
+    auto* outer = std::exchange(replying_, first.get());
+    first->then();
+    replying_ = outer;
   });
+}
+
+int64_t pubsub_hub::take_deliveries(std::string_view channel) {
+  // The messages that are passed over are those of scripts.
+  while (replying_ != nullptr
+         && replying_->taken < replying_->deliveries.size())
+    if (const auto& [name, count] = replying_->deliveries[replying_->taken++];
+        name == channel)
+      return count;
+  return 0;
 }
 
 bool pubsub_hub::resume() {

@@ -56,6 +56,9 @@ public:
   /// after the last message, or immediately if there is none.
   void dispatch(uint32_t keyspace, core::operation_events events,
                 std::function<void()> then);
+  /// For a call from that `then`: the deliveries on this node of the
+  /// operation's next message on this channel.
+  int64_t take_deliveries(std::string_view channel);
   /// Continues what has been waiting. Returns false if there was nothing to do.
   bool resume();
 
@@ -65,9 +68,14 @@ private:
   struct committed_messages {
     uint32_t keyspace = 0;
     std::vector<core::published_message> messages;
-    size_t next = 0;
     core::answer_charge charge;
     std::function<void()> then;
+    /// The channels of the messages that have been published, and their
+    /// deliveries.
+    std::vector<std::pair<std::string, int64_t>> deliveries{};
+    size_t delivered = 0;
+    /// Where `take_deliveries` continues.
+    size_t taken = 0;
   };
 
   /// These two return false if there was nothing to do.
@@ -94,7 +102,9 @@ private:
   core::gated_queue deliveries_;
   /// Replies wait for these, so a connection has at most one per partition.
   /// They count against the memory budget of clients.
-  std::deque<committed_messages> committed_;
+  std::deque<std::shared_ptr<committed_messages>> committed_;
+  /// Those whose `then` is running.
+  committed_messages* replying_ = nullptr;
   size_t committed_in_flight_ = 0;
   /// Messages of other nodes that some worker has yet to deliver.
   size_t relayed_bytes_ = 0;

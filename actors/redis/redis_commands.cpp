@@ -37,7 +37,7 @@ void call_procedure(redis_call& call, const keyspace_client& keyspace,
              : run_spanning(call, keyspace);
   if (x.keys.is_scattered())
     return call.done(reply::error(cross_slot_error));
-  if (spec.has(flag::blocking))
+  if (may_block(spec, call.arguments))
     return call.host.blocked().run(call, x.keys);
   if (spec.has(flag::script))
     if (auto error = prepare_for_leader(call, spec, call.arguments, &x.sources);
@@ -160,6 +160,20 @@ bool runs_at_leader(const core::command_spec& spec,
     if (core::lower(arguments[i]) == "db")
       return false;
   return true;
+}
+
+bool may_block(const core::command_spec& spec,
+               const std::vector<std::string>& arguments) {
+  if (!spec.has(flag::blocks_by_option))
+    return spec.has(flag::blocking);
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    auto word = core::lower(arguments[i]);
+    if (word == "block" || word == "streams")
+      return word == "block";
+    // The group and the consumer can have any name.
+    i += word == "group" ? 2 : 0;
+  }
+  return false;
 }
 
 std::optional<call_access>

@@ -89,6 +89,10 @@ struct redis_call {
 bool runs_at_leader(const core::command_spec& spec,
                     const std::vector<std::string>& arguments);
 
+/// False for XREAD and XREADGROUP without BLOCK, too.
+bool may_block(const core::command_spec& spec,
+               const std::vector<std::string>& arguments);
+
 /// Set if `keyspace` runs this valid command line as one procedure call.
 std::optional<call_access> access_of(const redis_host& host,
                                      const keyspace_client& keyspace,

@@ -166,6 +166,10 @@ bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
 void redis_session::flush_commands(reply_queue& replies) {
   state_->keyspace.flush();
   // The client may wait for these before it sends EXEC.
+  send_early_replies(replies);
+}
+
+void redis_session::send_early_replies(reply_queue& replies) {
   if (!early_replies_.empty())
     finish(replies.open(0), no_reply(), {}, std::exchange(early_replies_, {}));
 }
@@ -210,6 +214,9 @@ void redis_session::refuse(std::string why, reply_queue& replies) {
 
 void redis_session::start(command_claim& claim, reply_queue& replies) {
   const auto& spec = *held_.spec;
+  // A subscriber gets those before a message of its own block.
+  if (claim.runs_alone)
+    send_early_replies(replies);
   if (auto verb = verb_of(spec))
     ++activity().requests[static_cast<size_t>(*verb)];
   auto bytes = std::exchange(parsed_bytes_, 0);

@@ -71,6 +71,7 @@ private:
   bool parse(core::byte_queue& input, reply_queue& replies);
   /// Answers a command that cannot be read.
   void refuse(std::string why, reply_queue& replies);
+  void send_early_replies(reply_queue& replies);
   /// Starts `held_`.
   void start(command_claim& claim, reply_queue& replies);
   /// The reply to a command that this connection cannot run as usual.

@@ -26,7 +26,8 @@ struct watched_key {
 enum class command_mode : uint8_t {
   /// Each command is atomic by itself. The result is an array of replies, which
   /// is shorter than the list if the leader has stopped early. It is empty only
-  /// if the first command needs one of the `sources` that the list lacks.
+  /// if the first command needs one of the `sources` that the list lacks, or as
+  /// `shared_reads` says.
   pipeline = 0,
   /// The result is an array of replies, or nil if a watched key has changed.
   atomic = 1,
@@ -46,6 +47,10 @@ inline constexpr size_t min_shared_argument_bytes = 256;
 /// A call of a pipeline with this name has one argument: an encoded
 /// `command_list` in the mode `atomic`. Needs `feature::pipelined_blocks`.
 inline constexpr std::string_view block_call = "|block";
+
+/// The `waiter` of a pipeline with the reads of several clients. If its first
+/// read must wait for the log, none runs, so that the others need not wait too.
+inline constexpr uint64_t shared_reads = 1;
 
 /// Calls of procedures. The result is an encoded `reply`.
 struct command_list {

@@ -277,7 +277,9 @@ void operation_runner::run_pipeline(execution_context& context,
       continue;
     auto text = replies.substr(start);
     replies.resize(start);
-    if (out.status == operation_status::lacks_source)
+    if (out.status == operation_status::lacks_source
+        || (out.status == operation_status::deferred
+            && x.waiter == shared_reads))
       break;
     auto runs_later = out.status == operation_status::postponed
                       || out.status == operation_status::deferred

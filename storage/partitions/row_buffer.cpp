@@ -167,11 +167,17 @@ row_buffer::~row_buffer() {
 }
 
 void row_buffer::share_memory() {
-  auto bytes = active_->bytes();
+  // What the frozen memtable has borrowed is not free yet.
+  auto bytes
+    = active_->bytes()
+      + (frozen_ ? std::max(frozen_->bytes(), min_limit_) - min_limit_ : 0);
   if (bytes != reported_bytes_)
     node_->resize_memtable(std::exchange(reported_bytes_, bytes), bytes);
-  limit_ = std::max(min_limit_,
-                    std::min(node_->memtable_room(bytes), max_borrowing_bytes));
+  auto room = std::min(node_->memtable_room(bytes), max_borrowing_bytes);
+  // During a write-out, a limit below the memtable's size would stop writes
+  // without slowing them down first.
+  auto least = frozen_ ? std::min(limit_, 2 * active_->bytes()) : 0;
+  limit_ = std::max({min_limit_, room, least});
 }
 
 row_view row_buffer::view() const {

@@ -67,8 +67,8 @@ public:
   }
   row_view view() const;
 
-  /// Tells the other hosts the size of the memtable, and adapts the limit to
-  /// theirs.
+  /// Tells the other hosts what the memtables use, and adapts the limit to
+  /// their use. The memtable can be full afterwards.
   void share_memory();
   bool is_full() const {
     return active_->bytes() >= limit_;
@@ -98,7 +98,7 @@ private:
   std::shared_ptr<row_memory> node_;
   uint64_t min_limit_;
   uint64_t limit_;
-  /// The size of `active_`, as the node knows it.
+  /// What `share_memory` has last told the node.
   uint64_t reported_bytes_ = 0;
   std::shared_ptr<memtable> active_;
   std::shared_ptr<const memtable> frozen_;

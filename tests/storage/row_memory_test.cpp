@@ -78,6 +78,10 @@ CAF_TEST(a memtable borrows what the others leave and keeps its own share) {
   busy.freeze();
   busy.share_memory();
   late.share_memory();
+  CAF_CHECK_LESS_OR_EQUAL(node->memtable_room(0), megabyte);
+  busy.release_frozen();
+  busy.share_memory();
+  late.share_memory();
   CAF_CHECK(!late.is_full());
 }
 

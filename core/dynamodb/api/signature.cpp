@@ -221,6 +221,18 @@ void signature_checker::accept(const signed_request& request) {
   caller_ = std::move(who);
 }
 
+sha256_digest signature_checker::hash_request() {
+  // Some SDKs, such as boto3, sign the same headers for a second. Only the hash
+  // of the body, which comes last, then differs.
+  std::string_view text = text_;
+  auto head = text.substr(0, text.size() - sizeof(hex_sha256));
+  if (head != hashed_text_) {
+    hashed_text_ = head;
+    hashed_ = sha256_prefix{head};
+  }
+  return hashed_.finish(text.substr(hashed_.size()));
+}
+
 void signature_checker::verify(const signed_request& request,
                                uint64_t date_ms) {
   authorization header{request};
@@ -250,7 +262,7 @@ void signature_checker::verify(const signed_request& request,
     caller_ = std::move(who);
   }
   write_canonical_request(request, header.signed_headers, text_);
-  auto request_hash = hex_of_sha256(sha256({text_}));
+  auto request_hash = hex_of_sha256(hash_request());
   text_.clear();
   for (auto line : {signing_algorithm, time, credential.scope})
     text_.append(line) += '\n';

@@ -44,6 +44,8 @@ private:
   // Both leave the sender in `caller_`. The second may throw an `api_error`.
   void accept(const signed_request& request);
   void verify(const signed_request& request, uint64_t date_ms);
+  /// Of the canonical request in `text_`.
+  sha256_digest hash_request();
 
   std::shared_ptr<const core::access_policy> users_;
   std::string keyspace_;
@@ -54,6 +56,9 @@ private:
   hmac_sha256_key signing_key_;
   /// Keeps its capacity between requests.
   std::string text_;
+  /// The beginning of the last canonical request, and its hash.
+  std::string hashed_text_;
+  sha256_prefix hashed_;
 };
 
 } // namespace covey::core::dynamodb

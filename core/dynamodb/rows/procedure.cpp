@@ -80,7 +80,7 @@ void poll(leader_call& call) {
   if (is_extended) {
     out.u8(extended_reply);
     out.u8(call.db.context().refuses_values() ? 1 : 0);
-    for (auto table : std::exchange(call.notes.grown_streams, {}))
+    for (auto table : call.notes.grown_streams)
       add(kind::grown_stream, record_key(table), call.now_ms());
   }
   constexpr auto last = 2 * work_mark::first - 1;
@@ -96,6 +96,9 @@ void poll(leader_call& call) {
     });
     from = next;
   }
+  // A scan that has missed the cache is repeated.
+  if (is_extended && call.db.status() == operation_status::ok)
+    call.notes.grown_streams.clear();
 }
 
 /// In the order of `call_kind`.
@@ -146,7 +149,7 @@ bool may_skip_pending_writes(call_kind x) {
   return x == call_kind::get || x == call_kind::get_eventually
          || x == call_kind::read_slice || x == call_kind::read_slice_eventually
          || x == call_kind::read_records || x == call_kind::count
-         || x == call_kind::poll || x == call_kind::check_version;
+         || x == call_kind::check_version;
 }
 
 /// The argument has the kind (u8), the key (bytes), and if the call needs a

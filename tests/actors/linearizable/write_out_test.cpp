@@ -321,6 +321,24 @@ CAF_TEST(a replica that is removed during a write out leaves nothing) {
   }
 }
 
+CAF_TEST(a memtable is written out once another host wants its memory back) {
+  constexpr uint64_t share = 1 << 20;
+  applied_rows_options options;
+  options.memtable_bytes = share;
+  options.node = std::make_shared<storage::row_memory>(4 * share, 0, 4);
+  applied_rows rows{options};
+  rows.tick(0, false);
+  std::string effects;
+  core::append_effect(effects, "key", std::string(2 * share, 'v'));
+  rows.apply(1, effects, {});
+  rows.commit();
+  rows.tick(1, false);
+  CAF_CHECK(!rows.awaits_write_out());
+  options.node->resize_memtable(0, 3 * share);
+  rows.tick(2, false);
+  CAF_CHECK(rows.awaits_write_out());
+}
+
 CAF_TEST(a space stays marked as garbage until a running write out has ended) {
   applied_rows rows{applied_rows_options{}};
   rows.ledger().reset(1, 0);

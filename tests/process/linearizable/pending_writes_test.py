@@ -2,6 +2,7 @@
 
 import contextlib
 import select
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -74,6 +75,24 @@ class PendingWritesTest(TransactionCase):
         self.assertEqual([writer.read(), writer.read()], [["+OK", ":1", ":0", ":1"], b"new"])
         self.assertEqual([x.read() for x in watchers], [":5", "+OK"] * 2)
         self.assertEqual(reader.run_pipeline(commands), after)
+
+    def test_a_read_of_an_expired_key_delays_no_other_connection(self) -> None:
+        node, reader = self.cluster["n1"], self.open()
+        wait_until(lambda: reader.run(["SET", "live", "x"]) == "+OK", WAIT_SECONDS, "a leader")
+        others = [self.open() for _ in range(4)]
+        for other in others:
+            other.run(["PING"])
+        reader.run(["SET", "expired", "x", "PX", 500])
+        with self.held_syncs():
+            time.sleep(0.6)
+            for other in others:
+                # Both GETs then arrive in one turn, and share a request.
+                node.freeze()
+                other.send(["GET", "expired"])
+                reader.send(["GET", "live"])
+                node.thaw()
+                self.assertEqual(reader.read(), b"x")
+        self.assertEqual([x.read() for x in others], ["$-1"] * len(others))
 
     def test_a_consistent_get_item_comes_before_a_pending_put_item(self) -> None:
         port = dynamodb.port_of(self.cluster["n1"])

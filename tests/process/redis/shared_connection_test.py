@@ -73,6 +73,16 @@ class Pipeline:
         key, count, message = self.next_count(tag)
         self.add(["EVAL", ANNOUNCE_SCRIPT, 1, key, self.channel, message], count)
 
+    def read_group(self, tag: str) -> None:
+        """Without BLOCK, XREADGROUP is an ordinary write."""
+        key = self.key(tag)
+        if not self.commands:
+            self.add(["XGROUP", "CREATE", key, "streams", 0, "MKSTREAM"], "+OK")
+        entry = f"1-{len(self.commands)}".encode()
+        self.add(["XADD", key, entry, "f", "v"], entry)
+        read = ["XREADGROUP", "GROUP", "streams", "block", "STREAMS", key, ">"]
+        self.add(read, [[key.encode(), [[entry, [b"f", b"v"]]]]])
+
     def mix(self, tag: str) -> None:
         for add in self.write_and_publish, self.block, self.script:
             add(tag)
@@ -114,7 +124,7 @@ class ThreeNodesTest(LinearizableCase):
             return int(self.cluster.statistic(leader, "engine.log_syncs") - before)
 
         kinds = Pipeline.block, Pipeline.write_and_publish, Pipeline.script
-        for add, count in *((x, 200) for x in kinds), (Pipeline.mix, 70):
+        for add, count in *((x, 200) for x in kinds), (Pipeline.mix, 70), (Pipeline.read_group, 100):
             with self.subTest(add.__name__):
                 # Background work syncs too, so one quiet run decides.
                 syncs = [syncs_of(add, count)]
@@ -156,6 +166,26 @@ class ThreeNodesTest(LinearizableCase):
         for _ in range(100):
             draw.choice([pipeline.write_and_publish, pipeline.block])(draw.choice(KEYS))
         self.check(pipeline, database=0)
+
+    def test_publish_counts_a_subscriber_that_leaves_after_its_message(self) -> None:
+        sender, subscriber = (self.connection(self.leader()) for _ in range(2))
+        channels = [f"reply{i}" for i in range(20)]
+        publish: list[Command] = [["INCR", "requests"], *(["PUBLISH", x, "x"] for x in channels)]
+        for is_block in [True, False] * 10:
+            commands = [["MULTI"], *publish, ["EXEC"]] if is_block else publish
+            subscriber.run(["SUBSCRIBE", channels[-1]])
+            with ThreadPoolExecutor(1) as pool:
+                sent = pool.submit(sender.run_pipeline, commands)
+                subscriber.read()
+                subscriber.run(["UNSUBSCRIBE"])
+            replies = sent.result()[-1] if is_block else sent.result()
+            self.assertEqual(replies[1:], [":0"] * 19 + [":1"])
+
+    def test_a_subscriber_gets_earlier_replies_before_the_message_of_its_block(self) -> None:
+        client = self.connection(self.leader(), "HELLO 3")
+        client.run(["SUBSCRIBE", "own"])
+        client.socket.sendall(b"MULTI\r\nINCR own\r\nPUBLISH own x\r\nEXEC\r\n")
+        self.assertEqual([client.read() for _ in range(3)], ["+OK", "+QUEUED", "+QUEUED"])
 
     def test_a_client_may_wait_for_each_reply_of_a_block(self) -> None:
         connection = self.connection("n2", f"SELECT {DEFAULT}")

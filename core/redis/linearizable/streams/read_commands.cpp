@@ -296,17 +296,18 @@ void add_read_commands(std::vector<command_spec>& out) {
   constexpr uint32_t reads = command_flag::blocking;
   constexpr uint32_t writes = command_flag::blocking | command_flag::write;
   constexpr uint32_t hidden = command_flag::hidden;
-  out.insert(out.end(),
-             {{"xread", -4, reads | command_flag::blocks_by_option,
-               xread<false, false>, one_key, keys_to_read<false>},
-              command_spec{"xreadgroup", -7, writes, xread<true, false>,
-                           one_key, keys_to_read<true>}
-                .notifies(no_event),
-              {blocked_xread, -4, reads | hidden, xread<false, true>, one_key,
-               keys_to_read<false>},
-              command_spec{blocked_xreadgroup, -7, writes | hidden,
-                           xread<true, true>, one_key, keys_to_read<true>}
-                .notifies(no_event)});
+  out.insert(
+    out.end(),
+    {{"xread", -4, reads | command_flag::blocks_by_option, xread<false, false>,
+      one_key, keys_to_read<false>},
+     command_spec{"xreadgroup", -7, writes | command_flag::blocks_by_option,
+                  xread<true, false>, one_key, keys_to_read<true>}
+       .notifies(no_event),
+     {blocked_xread, -4, reads | hidden, xread<false, true>, one_key,
+      keys_to_read<false>},
+     command_spec{blocked_xreadgroup, -7, writes | hidden, xread<true, true>,
+                  one_key, keys_to_read<true>}
+       .notifies(no_event)});
 }
 
 } // namespace covey::core::streams
