@@ -14,6 +14,12 @@ constexpr size_t max_scripts_in_flight = 16;
 /// A message that travels with writes is stored in the log with their results.
 constexpr size_t max_pipelined_message_bytes = 64 << 10;
 
+/// Whether all calls of a connection reach a partition in their order.
+bool orders_by_leader(const keyspace_client& keyspace) {
+  return keyspace.claim(false, call_access::reads).how
+         == key_order::rule::by_leader;
+}
+
 } // namespace
 
 bool command_order::may_start(const redis_request& request,
@@ -26,7 +32,8 @@ bool command_order::may_start(const redis_request& request,
   keyspace.select(scope_of(host_, connection_.client));
   if (connection_.multi.is_open() && !spec.has(flag::runs_queue))
     return true;
-  if (spec.has(flag::runs_queue) && is_pipelined_block(host_, connection_))
+  if (spec.has(flag::runs_queue) && orders_by_leader(keyspace)
+      && is_pipelined_block(host_, connection_))
     return join_pipeline(claim);
   claim.runs_alone
     = spec.has(flag::exclusive | flag::spans_workers)
@@ -37,7 +44,7 @@ bool command_order::may_start(const redis_request& request,
     return may_publish(request, replies, claim);
   claim.is_script = spec.has(flag::script)
                     && !(host_.may_use(core::feature::named_scripts)
-                         && keyspace.is_linearizable());
+                         && orders_by_leader(keyspace));
   if (claim.is_script && scripts_ >= max_scripts_in_flight)
     return false;
   if (!request.is_valid())
@@ -80,7 +87,7 @@ bool command_order::may_publish(const redis_request& request,
   // A subscriber must be able to read the writes that precede the message.
   return request.is_valid()
          && request.arguments[2].size() <= max_pipelined_message_bytes
-         && connection_.keyspace.is_linearizable() && join_pipeline(claim);
+         && orders_by_leader(connection_.keyspace) && join_pipeline(claim);
 }
 
 void command_order::begin(uint64_t number, const core::command_spec& spec,

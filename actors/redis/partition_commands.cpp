@@ -227,7 +227,7 @@ bool is_pipelined_block(redis_host& host, const connection_state& connection) {
       keys.add(key);
     });
   }
-  return keys.has_leader() && !keys.is_scattered();
+  return !keys.is_scattered();
 }
 
 void exec_at_leader(redis_call& call, std::vector<redis_request> requests,

@@ -124,7 +124,8 @@ class ThreeNodesTest(LinearizableCase):
             return int(self.cluster.statistic(leader, "engine.log_syncs") - before)
 
         kinds = Pipeline.block, Pipeline.write_and_publish, Pipeline.script
-        for add, count in *((x, 200) for x in kinds), (Pipeline.mix, 70), (Pipeline.read_group, 100):
+        shorter = (Pipeline.mix, 70), (Pipeline.read_group, 100)
+        for add, count in *((x, 200) for x in kinds), *shorter:
             with self.subTest(add.__name__):
                 # Background work syncs too, so one quiet run decides.
                 syncs = [syncs_of(add, count)]

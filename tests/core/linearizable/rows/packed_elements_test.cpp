@@ -83,7 +83,7 @@ CAF_TEST(a hash keeps its expiry when it spills and is packed again) {
     call({"hdel", "h", std::to_string(i)});
   CAF_CHECK(head().is_packed());
   CAF_CHECK_EQUAL(element_rows(), 0U);
-  CAF_CHECK(call({"pttl", "h"}) == reply::integer(5000));
+  CAF_CHECK(call({"pttl", "h"}).number == 5000);
 }
 
 CAF_TEST(changes of a few large fields do not scan the hash again) {
@@ -128,13 +128,12 @@ CAF_TEST(random changes around the limits agree with a map) {
                  + std::to_string(random() % 40);
     if (i % 200 < 80) {
       std::string value(random() % 10 == 0 ? 200 : random() % 30, 'v');
-      CAF_REQUIRE(call({"hset", "h", field, value})
-                  == reply::integer(model.count(field) == 0 ? 1 : 0));
+      CAF_REQUIRE(call({"hset", "h", field, value}).number
+                  == (model.count(field) == 0 ? 1 : 0));
       model[field] = value;
     } else if (auto next = model.lower_bound(field); next != model.end()) {
-      CAF_REQUIRE(call({"hget", "h", next->first})
-                  == reply::bulk(next->second));
-      CAF_REQUIRE(call({"hdel", "h", next->first}) == reply::integer(1));
+      CAF_REQUIRE(call({"hget", "h", next->first}).text == next->second);
+      CAF_REQUIRE(call({"hdel", "h", next->first}).number == 1);
       model.erase(next);
     }
     CAF_REQUIRE(fields() == model);
