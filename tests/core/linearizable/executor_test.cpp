@@ -445,7 +445,7 @@ CAF_TEST(a repeated script travels once per operation) {
   list.commands.resize(40, {"eval", script, "0"});
   auto decoded = decode_operation(encode_operation(list));
   CAF_REQUIRE(decoded);
-  auto& [mode, watched, commands, waiter, ttl_ms, references]
+  auto& [mode, watched, commands, waiter, ttl_ms, references, sources]
     = std::get<command_list>(*decoded);
   for (size_t i = 0; i < references.size(); ++i)
     if (references[i] != 0)
