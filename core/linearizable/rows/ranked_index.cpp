@@ -186,18 +186,30 @@ ranked_index::path ranked_index::find(std::string_view key) {
   path result;
   result.reserve(next->level + 1U);
   for (;; next = &child_of(result.back())) {
-    auto& here = result.emplace_back();
-    here.at = next;
-    here.begin = here.end
-      = skip_smaller_entries(next->entries, next->level == 0, key_word);
-    if (next->level == 0) {
-      while (advance(here) && compare(here.found, key) < 0) {
-      }
+    auto is_leaf = next->level == 0;
+    auto precedes = [&](const cursor& x) {
+      return compare(x.found, key) < (is_leaf ? 0 : 1);
+    };
+    auto offset = skip_smaller_entries(next->entries, is_leaf, key_word);
+    cursor x{next, offset, offset};
+    if (!is_leaf)
+      advance(x);
+    auto& last = result.emplace_back(x);
+    while (advance(x) && x.found.overflow == 0 && precedes(x))
+      last = x;
+    // Comparing a long key can read a row, so the rest needs a binary search.
+    if (x.is_valid() && x.found.overflow != 0) {
+      path rest{x};
+      while (advance(x))
+        rest.push_back(x);
+      auto end = std::partition_point(rest.begin(), rest.end(), precedes);
+      last = end != rest.begin() ? end[-1] : last;
+      x = end != rest.end() ? *end : x;
+    }
+    if (is_leaf) {
+      last = x;
       return result;
     }
-    advance(here);
-    for (auto x = here; advance(x) && compare(x.found, key) <= 0;)
-      here = x;
   }
 }
 
