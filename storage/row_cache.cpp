@@ -3,8 +3,8 @@
 #include "covey/core/base/check.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
+#include <sys/mman.h>
 
 namespace covey::storage {
 
@@ -31,21 +31,27 @@ char* copy(std::string_view bytes, char* to) {
   return to + bytes.size();
 }
 
+/// The mapping begins with its size.
+void unmap_groups(void* first) {
+  ::munmap(first, *static_cast<size_t*>(first));
+}
+
 } // namespace
 
 row_cache::row_cache(size_t capacity, uint64_t written)
   : capacity_(capacity), bytes_(new char[capacity]),
-    group_memory_(nullptr, std::free),
+    group_memory_(nullptr, unmap_groups),
     group_count_(capacity / bytes_a_place / group_size + 1),
     next_(capacity + written),
     lap_start_(capacity == 0 ? next_ : next_ - next_ % capacity) {
-  // One more leaves room for the alignment.
-  auto room = (group_count_ + 1) * sizeof(group);
-  auto* first = std::calloc(room, 1);
-  COVEY_CHECK(first != nullptr);
+  // `calloc` may write the zeros, which would make an idle node large.
+  auto size = (1 + group_count_) * sizeof(group);
+  auto* first = ::mmap(nullptr, size, PROT_READ | PROT_WRITE,
+                       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  COVEY_CHECK(first != MAP_FAILED);
+  *static_cast<size_t*>(first) = size;
   group_memory_.reset(first);
-  groups_ = static_cast<group*>(
-    std::align(alignof(group), room - sizeof(group), first, room));
+  groups_ = static_cast<group*>(first) + 1;
 }
 
 inline size_t row_cache::group_of(uint64_t hash) const {

@@ -64,10 +64,6 @@ struct partition_roles {
 /// One worker of the port; tests use a fake. Only its own thread may call it.
 class redis_host : public keyspace_host {
 public:
-  /// For a feature that needs the cluster version.
-  virtual bool may_use(core::feature) const {
-    return false;
-  }
   core::reply error_reply(const request_failure& x) const final;
   core::reply memory_error() const final;
   void deliver_events(uint32_t keyspace, core::operation_events events,

@@ -1,6 +1,6 @@
 #include "covey/core/linearizable/applied_view.hpp"
 
-#include "covey/core/linearizable/rows/row_format.hpp"
+#include <utility>
 
 namespace covey::core {
 
@@ -34,6 +34,20 @@ void applied_view::seal(uint64_t index) {
   for (auto* x : {&blocked_until_, &resolving_until_})
     if (*x == open_entry)
       *x = index;
+}
+
+void applied_view::set_open(bool is_open, leader_notes& notes) {
+  is_open_ = is_open;
+  notes.hides_pending_writes = is_open && !overlay_.changes().empty();
+  overlay_.below().allow_misses(is_open);
+}
+
+bool applied_view::has_dependency(database& db) {
+  // A read changes rows when it finds an expired key. It must wait until the
+  // deletion is applied, or a leader with a slower clock could return the key.
+  return std::exchange(has_dependency_, false)
+         || (!db.changes().changes().empty()
+             && !is_planted(planted_, raft::planted_bug::skip_pending_expiry));
 }
 
 row_reader& applied_view::rows() {

@@ -3,10 +3,8 @@
 
 #pragma once
 
-#include "covey/core/linearizable/rows/row_layer.hpp"
+#include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/raft/group_state.hpp"
-
-#include <utility>
 
 namespace covey::core {
 
@@ -39,10 +37,16 @@ public:
   bool is_usable() const {
     return blocked_until_ <= applied_;
   }
-  /// Whether a read since the last call depends on a pending write, and must be
-  /// discarded.
-  bool take_dependency() {
-    return std::exchange(has_dependency_, false);
+  /// Makes operations read the applied rows, or the overlay again.
+  void set_open(bool is_open, leader_notes& notes);
+  row_reader& rows_of_operations() {
+    return is_open_ ? static_cast<row_reader&>(*this) : overlay_;
+  }
+  /// Call it at the end of an operation. True if that has read the applied
+  /// rows, but changes a row or depends on a pending write. Whatever its
+  /// outcome, it must then run again on the overlay.
+  bool must_defer(database& db) {
+    return is_open_ && has_dependency(db);
   }
 
   std::optional<std::string_view> get(std::string_view key) override;
@@ -57,6 +61,7 @@ public:
 private:
   static constexpr uint64_t open_entry = UINT64_MAX;
 
+  bool has_dependency(database& db);
   void note_bookkeeping(std::string_view key);
   /// A transaction across partitions is acknowledged before its part here is
   /// applied, and its locks end with the pending write.
@@ -72,6 +77,7 @@ private:
   uint64_t blocked_until_ = 0;
   /// The last entry that changes the intent of a transaction.
   uint64_t resolving_until_ = 0;
+  bool is_open_ = false;
   bool has_dependency_ = false;
 };
 

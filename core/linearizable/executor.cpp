@@ -171,11 +171,11 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
   if (x.is_plain_read && context.may_read_applied_rows
-      && rows_.may_read_applied_rows()) {
+      && may_read_applied_rows()) {
     reads_applied_rows_ = true;
-    rows_.read_applied_rows(true);
+    rows_.plain_reads.set_open(true, rows_.notes());
     auto results = run_items(x, context);
-    rows_.read_applied_rows(false);
+    rows_.plain_reads.set_open(false, rows_.notes());
     return results;
   }
   auto results = run_items(x, context);

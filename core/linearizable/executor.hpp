@@ -41,7 +41,7 @@ public:
   }
   /// Whether the next batch of plain reads can, if its context allows it.
   bool may_read_applied_rows() const {
-    return rows_.may_read_applied_rows();
+    return rows_.plain_reads.is_usable();
   }
   /// Of the last `run`. A batch whose results were remembered took no time.
   execution_times take_times() {

@@ -21,7 +21,7 @@ constexpr size_t piece_bytes_per_row = 64;
 
 leader_rows::leader_rows(row_reader& stored, uint64_t now_ms,
                          raft::planted_bug planted)
-  : planted_(planted), overlay_(stored),
+  : plain_reads(overlay_, planted), overlay_(stored),
     pins_(
       overlay_,
       [this](std::string_view key, std::optional<std::string> value) {
@@ -56,23 +56,8 @@ take_failure(database& db, row_reader& stored, bool was_readable) {
   }
 }
 
-void leader_rows::read_applied_rows(bool is_on) {
-  seen_rows_ = is_on ? static_cast<row_reader*>(&applied_) : &overlay_;
-  notes_.hides_pending_writes = is_on && !overlay_.changes().empty();
-  stored().allow_misses(is_on);
-}
-
-void leader_rows::defer_unless_independent(database& db) {
-  // A read changes rows when it finds an expired key. It must wait until the
-  // deletion is applied, or a leader with a slower clock could return the key.
-  if (applied_.take_dependency()
-      || (!db.changes().changes().empty()
-          && !is_planted(planted_, raft::planted_bug::skip_pending_expiry)))
-    db.defer();
-}
-
 void leader_rows::mark_open(row x) {
-  applied_.note_change(x->first);
+  plain_reads.note_change(x->first);
   open_bytes_
     += x->first.size() + (x->second.value ? x->second.value->size() : 0);
   if (std::exchange(x->second.entry, open_entry) != open_entry)
@@ -177,7 +162,7 @@ std::vector<raft::entry> leader_rows::cut_pieces(size_t piece_bytes) {
   std::vector<raft::entry> pieces;
   if (open_bytes_ + open_.size() * piece_bytes_per_row < 2 * piece_bytes)
     return pieces;
-  applied_.block();
+  plain_reads.block();
   std::vector<row> rows;
   size_t size = 0;
   for (auto x : open_) {
@@ -203,7 +188,7 @@ std::string leader_rows::seal(uint64_t index) {
   feed_.flush();
   if (std::exchange(totals_changed_, false))
     put(row_key::totals, encode(totals_));
-  applied_.seal(index);
+  plain_reads.seal(index);
   if (open_.empty())
     return {};
   open_bytes_ = 0;
@@ -211,7 +196,7 @@ std::string leader_rows::seal(uint64_t index) {
 }
 
 void leader_rows::applied(uint64_t index) {
-  applied_.applied(index);
+  plain_reads.applied(index);
   for (; !sealed_.empty() && sealed_.front().index <= index;
        sealed_.pop_front()) {
     for (auto x : sealed_.front().rows)

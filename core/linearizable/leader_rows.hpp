@@ -26,22 +26,11 @@ public:
   /// Runs `f(database&)`, and keeps its changes unless the database has failed.
   template <class F>
   void atomically(const execution_context& context, F f) {
-    database db{*seen_rows_, totals_, context, notes_};
+    database db{plain_reads.rows_of_operations(), totals_, context, notes_};
     if (damaged_)
       db.fail_damaged();
     f(db);
     finish(db);
-  }
-  bool may_read_applied_rows() const {
-    return applied_.is_usable();
-  }
-  /// While this is on, operations see only the applied rows.
-  void read_applied_rows(bool is_on);
-  /// Call it at the end of an operation. It defers one on the applied rows that
-  /// changes a row, or depends on a pending write.
-  void check_plain_read(database& db) {
-    if (seen_rows_ == &applied_)
-      defer_unless_independent(db);
   }
   /// For bookkeeping rows, which no limit applies to.
   row_reader& reader() {
@@ -66,7 +55,7 @@ public:
   /// Not during `atomically`.
   void set_totals(const partition_totals& x) {
     if (x.generation != totals_.generation)
-      applied_.block();
+      plain_reads.block();
     totals_ = x;
     totals_changed_ = true;
   }
@@ -119,6 +108,9 @@ public:
   /// The stored rows now have the entries up to `index`.
   void applied(uint64_t index);
 
+  /// While it is open, operations see only the applied rows.
+  applied_view plain_reads;
+
 private:
   using row = row_layer::change_map::iterator;
 
@@ -134,7 +126,6 @@ private:
   /// Returns the effects of `rows`, which stay in the overlay until `index` is
   /// applied.
   std::string seal_rows(std::vector<row> rows, uint64_t index);
-  void defer_unless_independent(database& db);
   void finish(database& db);
   void keep(database& db);
   /// The open entry may grow to `limit` bytes.
@@ -144,11 +135,7 @@ private:
   void mark_open(row x);
   void note_garbage(std::string_view prefix);
 
-  raft::planted_bug planted_;
   row_layer overlay_;
-  applied_view applied_{overlay_, planted_};
-  /// One of those two.
-  row_reader* seen_rows_ = &overlay_;
   partition_totals totals_;
   bool totals_changed_ = false;
   bool damaged_ = false;

@@ -145,12 +145,14 @@ void operation_runner::run_into(operation_result& out,
     if (meter != nullptr)
       obey(meter->end_operation(), db);
     limit_result(db, out.bytes.size() - start);
-    rows_.check_plain_read(db);
+    auto must_defer = rows_.plain_reads.must_defer(db);
+    if (must_defer)
+      db.fail(operation_status::deferred, {});
     out.status = db.status();
     if (out.status != operation_status::ok) {
       auto [status, text] = take_failure(db, rows_.stored(), was_readable);
-      out.status = status;
-      out.bytes.erase(start).append(text);
+      out.status = must_defer ? operation_status::deferred : status;
+      out.bytes.erase(start).append(must_defer ? "" : text);
       return;
     }
     if (db.totals().counter != counter)

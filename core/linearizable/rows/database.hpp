@@ -316,11 +316,6 @@ public:
   /// Only the first failure is kept.
   void fail(operation_status status, std::string text);
   void fail_damaged();
-  /// Replaces any failure with `deferred`.
-  void defer() {
-    status_ = operation_status::deferred;
-    error_.clear();
-  }
   operation_status status();
   const std::string& error() const {
     return error_;
