@@ -157,6 +157,11 @@ void row_cache::forget(std::string_view key) {
 }
 
 void row_cache::clear() {
+  // Skipping a lap ends the life of every row, at no cost for a large cache.
+  if (lap_start_ + 4 * capacity_ < last_position) {
+    next_ = lap_start_ += 2 * capacity_;
+    return;
+  }
   std::fill_n(groups_, group_count_, group{});
   next_ = lap_start_ = capacity_;
 }
