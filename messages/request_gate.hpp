@@ -37,6 +37,11 @@ public:
   virtual errc submit(const client_op& op, request_reservation& held,
                       std::string& text)
     = 0;
+  /// The response to a request that `submit` has not queued.
+  virtual client_answer answer_refused(const client_op&, errc code,
+                                       std::string text) const {
+    return error_response(code, std::move(text));
+  }
   /// Sends the queued requests. `port` receives their `client_answers`. Call it
   /// in the same handler as `submit`, and after each batch of `finish` calls.
   virtual void send(const caf::actor& port) = 0;

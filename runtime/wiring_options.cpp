@@ -109,7 +109,6 @@ wiring_options wiring_of(const node_config& config) {
   out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_waiting_bytes = config.memory.queue_mb << 20;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
-  out.shard.max_key_bytes = config.limits.key_bytes;
   out.coordinator.max_value_bytes = config.limits.value_bytes;
   out.gateway.max_bytes = config.limits.inflight_mb << 20;
   out.gateway.client_credit = config.limits.client_inflight_requests;

@@ -1,6 +1,7 @@
 #include "covey/actors/gateway/admission.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
+#include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/leaderless/mergeable/merge_form.hpp"
@@ -67,7 +68,7 @@ errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
 }
 
 errc check_scan_range(const scan_range& range, const core::keyspace& ks,
-                      size_t max_key_bytes, std::string& text) {
+                      std::string& text) {
   if (!ks.is_linearizable()) {
     text = "range scans need a linearizable keyspace, but " + ks.name
            + " has the policy " + core::to_string(ks.policy)
@@ -77,7 +78,7 @@ errc check_scan_range(const scan_range& range, const core::keyspace& ks,
   }
   // The bound that follows the longest key has one more byte.
   auto bytes = std::max(range.keys.first.size(), range.keys.end.size());
-  auto limit = core::key_limit(max_key_bytes, ks.layout.is_ordered) + 1;
+  auto limit = core::longest_stored_key(ks) + 1;
   if (bytes <= limit)
     return errc::none;
   text = "a bound of the range has " + size_and_limit(bytes, limit);
@@ -172,9 +173,16 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
   }
   if (!op.is<page_read>() && op.key.empty())
     return errc::empty_key;
-  auto key_bytes = core::key_limit(config_.max_key_bytes, ks.layout.is_ordered);
-  if (op.key.size() > key_bytes) {
-    text = size_and_limit(op.key.size(), key_bytes);
+  // A node with a higher limit may have stored the key, so reads and deletes go
+  // to the data.
+  auto key_bytes = core::longest_stored_key(ks);
+  if (auto limit
+      = core::key_limit(config_.max_key_bytes, ks,
+                        core::has_feature(node_->cluster.version.current,
+                                          core::feature::long_keys));
+      op.key.size() > limit
+      && (op.key.size() > key_bytes || adds_data(op, *node_->procedures))) {
+    text = size_and_limit(op.key.size(), limit);
     return errc::key_too_large;
   }
   auto payload_bytes = op.payload().size();
@@ -255,8 +263,7 @@ errc admission::validate(client_op& op, const core::placed_keyspace& ks,
   if (op.is<client_pin>() && !ks.is_linearizable())
     op.body = client_scan{op.as<page_read>()};
   if (const auto* scan = op.find<client_scan>(); scan != nullptr && scan->range)
-    if (auto code
-        = check_scan_range(*scan->range, ks, config_.max_key_bytes, text);
+    if (auto code = check_scan_range(*scan->range, ks, text);
         code != errc::none)
       return code;
   if (auto* mutation = op.find<client_mutate>();

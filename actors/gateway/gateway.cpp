@@ -139,7 +139,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
     rejected.is_admitted = false;
     if (counts)
       end_request(*node_, request.latencies, rejected);
-    auto refusal = error_response(code, std::move(error));
+    auto refusal = dispatcher_->answer_refused(op, code, std::move(error));
     refusal.verb = op.verb();
     respond(request, refusal, session);
     return;

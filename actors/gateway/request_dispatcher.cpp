@@ -1,5 +1,8 @@
 #include "covey/actors/gateway/request_dispatcher.hpp"
 
+#include "covey/actors/gateway/overlong_keys.hpp"
+#include "covey/core/cluster/ring/key_limits.hpp"
+
 #include <caf/send.hpp>
 
 namespace covey {
@@ -79,6 +82,18 @@ errc request_dispatcher::submit(const client_op& op, request_reservation& held,
   else
     batch.pop_back();
   return code;
+}
+
+client_answer request_dispatcher::answer_refused(const client_op& op, errc code,
+                                                 std::string text) const {
+  const auto* ks = view->find_keyspace(op.keyspace);
+  if (code == errc::key_too_large && ks != nullptr
+      && op.key.size() > core::longest_stored_key(*ks))
+    if (auto absent
+        = answer_for_absent_key(op, {code, false, text}, *node_->procedures,
+                                {node_->wall_us() / 1000}))
+      return std::move(*absent);
+  return error_response(code, std::move(text));
 }
 
 void request_dispatcher::send(const caf::actor& port) {

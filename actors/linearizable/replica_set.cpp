@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/quota_gate.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 
 namespace covey {
@@ -52,8 +53,8 @@ core::execution_context context_of(const core::placed_keyspace& ks,
                       ? result.first_slot
                       : core::first_slot_of_partition(ks, id.index + 1);
   result.limits = options.limits;
-  result.limits.key_bytes
-    = core::key_limit(result.limits.key_bytes, ks.layout.is_ordered);
+  result.limits.key_bytes = core::key_limit(
+    result.limits.key_bytes, ks, now.features.has(core::feature::long_keys));
   if (now.quotas != nullptr) {
     result.over_quota = now.quotas->size_rejections(ks);
     result.is_far_over_quota

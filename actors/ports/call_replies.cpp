@@ -61,7 +61,7 @@ void call_replies::finish_next(pending_call& x) {
       response_.code, response_.maybe_written && x.writes(), response_.text)));
   if (!decoded_.empty()) {
     auto& own = decoded_[index];
-    return x.finish(own.is_error() && x.has_leader
+    return x.finish(own.is_error() && (x.has_leader || own.number != 0)
                       ? host_.translate_error(std::move(own))
                       : std::move(own));
   }

@@ -56,7 +56,7 @@ void request_board::submit(const core::request_queue::window& room,
     x.is_in_flight = code == errc::none;
     if (x.is_in_flight)
       continue;
-    auto refusal = error_response(code, std::exchange(text, {}));
+    auto refusal = gate_->answer_refused(*x.op, code, std::exchange(text, {}));
     conclude(x, refusal, now_us);
   }
 }

@@ -6,6 +6,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
+#include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -68,14 +69,16 @@ const core::command_spec& row_of(std::string_view name) {
   return unknown;
 }
 
-/// The error for a write to several keys of which one is too large, or nil. It
-/// must be found before the first key is written.
-reply check_key_sizes(const redis_call& call) {
+/// The error for pairs of keys and values, as in MSET, of which a key is too
+/// large, or nil. It must be found before the first key is written.
+reply check_key_sizes(const redis_call& call, const core::keyspace* ks) {
   const auto& spec = *call.spec;
-  if (!spec.writes || spec.keys.first == spec.keys.last
-      || spec.has(flag::script))
+  if (!spec.writes || !spec.sets_pairs())
     return {};
-  auto limit = call.host.max_key_bytes();
+  auto limit = ks == nullptr
+                 ? core::short_key_bytes
+                 : core::key_limit(call.host.max_key_bytes(), *ks,
+                                   call.host.may_use(core::feature::long_keys));
   for (auto key : spec.keys_in(call.arguments))
     if (key.size() > limit)
       return reply::error("ERR the key is too large: "
@@ -291,7 +294,8 @@ void run_command(const core::command_spec& spec, redis_call&& call) {
     call_procedure(call, keyspace, *access);
   } else if (spec.needs_linearizable()) {
     call.done(needs_linearizable(spec));
-  } else if (auto error = check_key_sizes(call); error.is_error()) {
+  } else if (auto error = check_key_sizes(call, keyspace.keyspace());
+             error.is_error()) {
     call.done(std::move(error));
   } else if (spec.handler != nullptr) {
     spec.handler(call);

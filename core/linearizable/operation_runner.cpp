@@ -310,8 +310,6 @@ void operation_runner::run_pipeline(execution_context& context,
 
 operation_result operation_runner::run_page(const operation& x,
                                             execution_context context) {
-  // Keys that a node with a higher limit has stored must be read, too.
-  context.limits.key_bytes = SIZE_MAX;
   // A page has its own size, and whatever is stored must fit into one.
   context.limits.bytes_returned = SIZE_MAX;
   auto read = [&x](database& db) {

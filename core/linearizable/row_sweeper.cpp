@@ -13,8 +13,6 @@ constexpr size_t max_listed_prefixes = 1000;
 } // namespace
 
 execution_context context_for_chores(execution_context x) {
-  // Keys that a node with a higher limit has stored must be deleted, too.
-  x.limits.key_bytes = SIZE_MAX;
   x.meter = nullptr;
   x.obeys_locks = false;
   return x;

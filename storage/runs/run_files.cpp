@@ -95,9 +95,11 @@ int create_segment(file_creator& files, WT_SESSION* session,
   // Blocks exceed leaf_value_max, so WiredTiger reads each with one checksummed
   // pread and caches only the leaf pages, which are the index of the blocks.
   // Untruncated keys lead a search directly to the right leaf.
+  // No key may become an overflow key, so it must fit into leaf_key_max and
+  // into a tenth of internal_page_max.
   std::string config
     = "key_format=u,value_format=u,log=(enabled=false),split_pct=100"
-      ",leaf_page_max=4KB,internal_page_max=16KB,leaf_key_max=4KB"
+      ",leaf_page_max=4KB,internal_page_max=128KB,leaf_key_max=12KB"
       ",leaf_value_max=1KB,internal_key_truncate=false,checksum=on";
   if (options.compressor == compression::none)
     return files.create(session, uri, config, default_allocation_bytes);

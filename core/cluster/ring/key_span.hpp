@@ -28,13 +28,6 @@ key_span keys_with_prefix(std::string_view prefix);
 /// keys with the same group are always in the same partition.
 std::string_view group_of_key(std::string_view key);
 
-/// The limit on keys, given that of the node. A key of an ordered keyspace is
-/// often several values, such as a DynamoDB sort key of 1,024 bytes and its
-/// table. Its rows stay below the 1,638 bytes at which overflow keys begin.
-inline size_t key_limit(size_t configured, bool is_ordered) {
-  return is_ordered && configured < 1536 ? 1536 : configured;
-}
-
 /// The keys of this group describe the other keys of an ordered keyspace, so a
 /// restore writes them only when it has written all keys before them.
 inline constexpr std::string_view catalog_group = "{\xff}";

@@ -223,12 +223,7 @@ const std::string& database::head_key(std::string_view key) {
   auto is_served = context_.serves(slot, key);
   if (!is_served && status_ == operation_status::ok)
     notes_.has_left_range = true;
-
-  if (key.size() > context_.limits.key_bytes)
-    fail(operation_status::key_too_large,
-         std::to_string(key.size()) + " bytes, the limit is "
-           + std::to_string(context_.limits.key_bytes));
-  else if (!is_served)
+  if (!is_served)
     fail(operation_status::invalid,
          "the keys are in different partitions; give them the same hash tag");
   else
@@ -321,6 +316,10 @@ void database::store(std::string_view key, key_head& head,
   if (key.empty())
     fail(operation_status::invalid,
          "an empty key cannot be written: use a key of at least one byte");
+  if (!old && key.size() > context_.limits.key_bytes)
+    fail(operation_status::key_too_large,
+         std::to_string(key.size()) + " bytes, the limit is "
+           + std::to_string(context_.limits.key_bytes));
   if (old)
     unlink(key, *old, head);
   else

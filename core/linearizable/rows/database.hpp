@@ -81,6 +81,7 @@ inline constexpr std::string_view lost_rows_text
 
 /// These bound the memory of one operation. A `work_meter` bounds its time.
 struct operation_limits {
+  /// Of a new key. A longer one can be looked up, and is then usually absent.
   size_t key_bytes = 1024;
   size_t value_bytes = 1 << 20;
   /// Reads count for each command of a script or transaction separately.
@@ -341,7 +342,7 @@ public:
   }
 
 private:
-  /// Empty, with a failure, if the key is invalid or of another partition.
+  /// Empty, with a failure, if the key is of another partition.
   /// Valid until the next call.
   const std::string& head_key(std::string_view key);
   /// `write(std::optional<std::string>&)` overwrites the row's value.

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/dynamodb/api/service.hpp"
 #include "covey/core/dynamodb/rows/procedure.hpp"
 #include "covey/tests/core/cluster/changes/keyspace_fixture.hpp"
@@ -154,8 +155,7 @@ private:
       side.context.now_ms = date_ms();
       side.context.random = random_();
       side.context.round_trip_ms = round_trip_ms;
-      side.context.limits.key_bytes
-        = key_limit(side.context.limits.key_bytes, true);
+      side.context.limits.key_bytes = ordered_key_bytes;
     }
   }
 
