@@ -78,12 +78,6 @@ bool cache_access::has_taken_over(const cache_keyspace& ks) const {
   return true;
 }
 
-void cache_access::drop_source(core::member_index m) const {
-  for (const auto& ks : view_->keyspaces)
-    for (auto& stripe : *ks.stripes)
-      stripe.lock()->drop_source(core::source_of(m));
-}
-
 core::cache_key_page cache_access::scan(const cache_keyspace& ks,
                                         const core::cache_request& x) const {
   constexpr size_t max_page_bytes = 64 << 10;
@@ -121,8 +115,8 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
                                          uint64_t random) {
   using kind = core::cache_request::kind;
   core::cache_result result;
-  auto run = [&](const core::cache_request& body, core::item_origin origin) {
-    visit(ks, op.slot, op.key, origin, [&](core::item_access& key) {
+  auto run = [&](const core::cache_request& body, bool has_failed) {
+    visit(ks, op.slot, op.key, has_failed, [&](core::item_access& key) {
       result = core::execute(body, key, *node_->procedures, random);
     });
   };
@@ -131,7 +125,7 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
     result.bytes = encode(core::reply::ok());
   } else if (x.what == kind::invalidate) {
     if (auto write = core::decode_cache_request(x.payload))
-      run(*write, {0, true});
+      run(*write, true);
     result = {};
   } else if (x.what == kind::scan) {
     result.bytes = encode(scan(ks, x));
@@ -141,9 +135,7 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
       items += stripe.lock()->totals().items;
     result.bytes = encode(core::reply::integer(static_cast<int64_t>(items)));
   } else {
-    auto source = x.what == kind::item_call ? x.expected.value_or(0) : 0;
-    run(x, {static_cast<core::item_source>(source <= core::max_members ? source
-                                                                       : 0)});
+    run(x, false);
   }
   return result;
 }

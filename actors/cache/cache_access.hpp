@@ -57,11 +57,10 @@ public:
   }
 
   /// Calls `use(core::item_access&)` under the lock of the key's stripe. The
-  /// key's slot must be ready, unless the request has failed.
+  /// key's slot must be ready, unless the request `has_failed`.
   template <class Use>
   void visit(const cache_keyspace& ks, uint16_t slot, std::string_view key,
-             core::item_origin origin, Use&& use) {
-    origin.is_failing = cache_->failing_sources.data();
+             bool has_failed, Use&& use) {
     auto hash = core::hash64(key);
     auto log
       = (*ks.stripes)[(hash & UINT32_MAX) * ks.stripes->size() >> 32].lock();
@@ -69,7 +68,7 @@ public:
                            {key, hash},
                            {ks.slots.at(slot).first_era, ks.slots.era()},
                            context_for(*ks.settings),
-                           origin};
+                           has_failed};
     std::forward<Use>(use)(item);
     auto& counters = node_->worker.counters;
     if (auto was_hit = item.was_hit())
@@ -78,8 +77,6 @@ public:
   /// Runs any request but a confirmation.
   core::cache_result execute(const cache_keyspace& ks, const replica_op& op,
                              const core::cache_request& x, uint64_t random);
-  /// Drops the items that were stored through the Memcached port of `m`.
-  void drop_source(core::member_index m) const;
   /// Frees some expired items in this worker's share of the stripes, and
   /// publishes their statistics. Call it on every tick.
   void sweep();

@@ -1,7 +1,6 @@
 #include "covey/actors/cache/cache_failover.hpp"
 
 #include "covey/actors/node/member_features.hpp"
-#include "covey/core/cache/epoch_lease.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +12,6 @@ namespace {
 constexpr uint64_t owner_check_period_us = 40'000;
 constexpr uint64_t owner_proposal_pause_us = 250'000;
 constexpr uint64_t owner_proposal_timeout_us = 10'000'000;
-constexpr uint64_t max_stopping_us = 5'000'000;
 /// In this time, the new owners ask whether this node has released its slots.
 constexpr uint64_t handover_linger_us = 150'000;
 
@@ -25,28 +23,6 @@ cache_failover::cache_failover(cache_host_actor::pointer self,
                                epoch_keeper_actor keeper)
   : self_(self), node_(std::move(node)), cache_(std::move(cache)),
     keeper_(std::move(keeper)), watch_(node_->self) {}
-
-void cache_failover::publish_doubts(const core::epoch& current,
-                                    uint64_t now_us) {
-  stopping_until_us_.resize(current.members.size());
-  auto limit_us = std::max(core::lease_duration_us(current) / 2,
-                           cache_->settings().timeout_us.get());
-  uint64_t suspended = 0;
-  for (core::member_index m = 0; m < current.members.size(); ++m) {
-    auto is_suspended = current.members[m].is_cache_suspended;
-    suspended += is_suspended ? 1 : 0;
-    // A stopping node closes its ports after the handover, and before its
-    // links.
-    auto& until_us = stopping_until_us_[m];
-    if (!is_suspended)
-      until_us = now_us + max_stopping_us;
-    else if (!node_->cluster.peers[m].up)
-      until_us = 0;
-    cache_->failing_sources.at(core::source_of(m))
-      = (is_suspended && now_us < until_us) || watch_.silence_us(m) >= limit_us;
-  }
-  node_->worker.counters.cache_suspended_members = suspended;
-}
 
 void cache_failover::propose(core::suspend_cache_owners change) {
   next_proposal_us_ = UINT64_MAX;
@@ -98,7 +74,11 @@ void cache_failover::tick(const cache_view& view, uint64_t now_us) {
   next_check_us_ = now_us + owner_check_period_us;
   const auto& current = view.cluster->epoch();
   watch_.advance(current, now_us, now_us < cache_->lease_end_us);
-  publish_doubts(current, now_us);
+  node_->worker.counters.cache_suspended_members = static_cast<uint64_t>(
+    std::count_if(current.members.begin(), current.members.end(),
+                  [](const core::member& x) {
+                    return x.is_cache_suspended;
+                  }));
   auto health_of = [this](core::member_index m) {
     return static_cast<core::health>(node_->cluster.peers[m].health.load());
   };

@@ -28,7 +28,6 @@ public:
   void tick(const cache_view& view, uint64_t now_us);
 
 private:
-  void publish_doubts(const core::epoch& current, uint64_t now_us);
   void propose(core::suspend_cache_owners change);
   bool has_handed_over(const core::epoch& current, uint64_t now_us);
   void end_handover();
@@ -38,8 +37,6 @@ private:
   std::shared_ptr<node_cache> cache_;
   epoch_keeper_actor keeper_;
   core::owner_watch watch_;
-  /// By member: until this time, its suspension may mean that it is stopping.
-  std::vector<uint64_t> stopping_until_us_;
   uint64_t next_check_us_ = 0;
   /// UINT64_MAX during a proposal.
   uint64_t next_proposal_us_ = 0;

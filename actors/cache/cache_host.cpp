@@ -368,14 +368,10 @@ cache_host_state::start(const cache_host_config& config,
     },
     [this](peer_down_atom, uint16_t peer) {
       cache_->refresh();
-      // Its clients may lose writes, and assume that a failed server loses its
-      // items.
-      if (links_.erase(peer) != 0) {
-        cache_->drop_source(peer);
+      if (links_.erase(peer) != 0)
         suspending_until_us_
           = cache_->now_us()
             + core::lease_duration_us(cache_->view().cluster->epoch());
-      }
     },
     [this](drain_atom) {
       auto promise = self_->make_response_promise<bool>();

@@ -66,8 +66,6 @@ public:
   std::atomic<uint64_t> lease_end_us{0};
   /// By member: the number of the latest epoch that it is known to use.
   std::array<std::atomic<uint64_t>, core::max_members> adopted{};
-  /// As `core::item_origin::is_failing`.
-  std::array<std::atomic<bool>, core::max_members + 1> failing_sources{};
 
 private:
   struct state {

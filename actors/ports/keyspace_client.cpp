@@ -2,7 +2,6 @@
 
 #include "covey/actors/ports/call_slots.hpp"
 #include "covey/core/cache/cache_request.hpp"
-#include "covey/core/cache/item_log.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/linearizable/operation.hpp"
@@ -179,7 +178,6 @@ void call_on_item(keyspace_host& host, const core::keyspace* ks,
   auto call = core::encode(x.arguments);
   core::cache_request request{core::cache_request::kind::item_call, call};
   request.is_read = !x.writes();
-  request.expected = core::source_of(host.self());
   ask_for_reply(host,
                 x.scope.at_leader(
                   x.key, {encode(request), core::slot_of(x.key, ks->hash_tags)},

@@ -49,8 +49,9 @@ struct cache_request {
   /// For calls, the expiry of a new value that gets none of its own.
   uint64_t expires_at_ms = 0;
   /// Of a transaction: the key's version, or 0 if it must not exist. Of a
-  /// flush: the `keyspace::placements` for which the owners were chosen. Of an
-  /// item call: its `item_source`. Of a scan: its `cache_cursor`.
+  /// flush: the `keyspace::placements` for which the owners were chosen. Of a
+  /// scan: its `cache_cursor`. Release 0.5.0 also sets it in an item call,
+  /// where it is ignored.
   std::optional<uint64_t> expected{};
   uint64_t max_reply_bytes = 32 << 20;
   /// The request may as well miss, and need not wait for a slot to be ready.

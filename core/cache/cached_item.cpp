@@ -14,10 +14,7 @@ constexpr uint64_t expired_at_once = 1;
 
 std::optional<item> cached_item::find() {
   found_ = log_.find(key_, context_.now_ms);
-  if (found_ != nullptr
-      && (found_->era < eras_.first_valid
-          || (origin_.source != 0 && found_->source != origin_.source
-              && origin_.is_failing[found_->source])))
+  if (found_ != nullptr && found_->era < eras_.first_valid)
     remove();
   if (found_ == nullptr)
     return std::nullopt;
@@ -37,24 +34,20 @@ uint64_t cached_item::store(std::string_view value, uint64_t expires_at_ms,
                             uint64_t same_version) {
   if (value.size() > context_.max_value_bytes)
     return 0;
-  auto is_same = same_version != 0 && found_ != nullptr;
-  auto was_read = is_same && found_->was_read;
-  auto source
-    = is_same ? static_cast<item_source>(found_->source) : origin_.source;
+  auto was_read = same_version != 0 && found_ != nullptr && found_->was_read;
   found_ = log_.store(key_, {value, expires_at_ms, same_version}, eras_.current,
                       context_.now_ms);
   if (found_ == nullptr)
     return 0;
   found_->was_read = was_read ? 1 : 0;
-  found_->source = source;
-  if (origin_.has_failed)
+  if (has_failed_)
     log_.set_expiry(*found_, expired_at_once);
   return found_->version;
 }
 
 uint64_t cached_item::set_expiry(uint64_t expires_at_ms) {
   COVEY_CHECK(found_ != nullptr);
-  if (origin_.has_failed)
+  if (has_failed_)
     return found_->version;
   log_.set_expiry(*found_, expires_at_ms);
   item_log::note_use(*found_, context_.now_ms);

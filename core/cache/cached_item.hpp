@@ -5,19 +5,8 @@
 #include "covey/core/cache/item_log.hpp"
 
 #include <algorithm>
-#include <atomic>
 
 namespace covey::core {
-
-/// Where a request comes from.
-struct item_origin {
-  item_source source = 0;
-  /// The request has failed, so it may only remove the item.
-  bool has_failed = false;
-  /// By source: its clients may have moved to other nodes after losing writes.
-  /// Null if `source` is 0.
-  const std::atomic<bool>* is_failing = nullptr;
-};
 
 class cached_item final : public item_access {
 public:
@@ -27,10 +16,12 @@ public:
     uint32_t current = 0;
   };
 
-  /// Nothing else may use `log` while this object exists.
+  /// Nothing else may use `log` while this object exists. A request that
+  /// `has_failed` can only remove the item.
   cached_item(item_log& log, const item_key& key, eras valid,
-              const item_context& context, const item_origin& origin = {})
-    : log_(log), key_(key), eras_(valid), context_(context), origin_(origin) {
+              const item_context& context, bool has_failed = false)
+    : log_(log), key_(key), eras_(valid), context_(context),
+      has_failed_(has_failed) {
     context_.max_value_bytes
       = std::min(context.max_value_bytes, log.max_value_bytes(key.text.size()));
   }
@@ -55,7 +46,7 @@ private:
   item_key key_;
   eras eras_;
   item_context context_;
-  item_origin origin_;
+  bool has_failed_;
   item_log::entry* found_ = nullptr;
   std::optional<bool> was_hit_;
 };

@@ -52,10 +52,9 @@ std::string_view item_log::entry::value() const {
 }
 
 uint32_t item_log::entry::idle_s(uint64_t now_ms) const {
-  constexpr uint32_t range_s = 1 << 27;
-  auto result = static_cast<uint32_t>((now_ms / 1000 - used_s) % range_s);
+  auto result = static_cast<uint32_t>(now_ms / 1000) - used_s;
   // The clock may have been set back.
-  return result < range_s / 2 ? result : 0;
+  return result < UINT32_MAX / 2 ? result : 0;
 }
 
 uint64_t item_log::buckets_for(uint64_t bytes) {
@@ -110,8 +109,6 @@ void item_log::unlink(uint32_t* link) {
 
 bool item_log::is_valid(const entry& x, uint64_t now_ms) const {
   return x.version >= min_version_
-         && (x.source >= min_version_of_.size()
-             || x.version >= min_version_of_[x.source])
          && (x.expires_at_ms == 0 || x.expires_at_ms > now_ms);
 }
 
@@ -128,14 +125,6 @@ void item_log::flush(uint64_t at_ms, uint64_t now_ms) {
   flush_if_due(now_ms);
   flush_at_ms_ = std::max<uint64_t>(at_ms, 1);
   flush_if_due(now_ms);
-}
-
-void item_log::drop_source(item_source source) {
-  if (totals_.items == 0)
-    return;
-  min_version_of_.resize(std::max<size_t>(min_version_of_.size(), source + 1));
-  min_version_of_[source] = next_version_;
-  sweep_.unexamined = bucket_count_;
 }
 
 uint64_t item_log::scan(uint64_t first, uint64_t now_ms,

@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
-#include <vector>
 
 namespace covey::core {
 
@@ -17,13 +16,6 @@ struct item_key {
   /// `hash64` of the text.
   uint64_t hash = 0;
 };
-
-/// The member whose Memcached port has stored an item, plus 1; or 0.
-using item_source = uint16_t;
-
-constexpr item_source source_of(uint16_t member) {
-  return static_cast<item_source>(member + 1);
-}
 
 struct item_totals {
   uint64_t items = 0;
@@ -50,10 +42,9 @@ public:
     uint64_t expires_at_ms : 48;
     uint64_t key_size : 16;
     /// The owner's `slot_ownership::era` when the item was stored.
-    uint64_t era : 26;
-    uint64_t source : 11;
+    uint32_t era;
     /// The lowest bits of the time.
-    uint64_t used_s : 27;
+    uint32_t used_s;
 
     std::string_view key() const;
     std::string_view value() const;
@@ -83,8 +74,6 @@ public:
   /// Drops, at `at_ms`, all items stored until then, in constant time. Replaces
   /// an earlier request whose time has not come.
   void flush(uint64_t at_ms, uint64_t now_ms);
-  /// Drops all items of this source, in constant time.
-  void drop_source(item_source source);
   /// Frees expired and dropped items in the next `buckets` buckets. After `era`
   /// has changed, the calls examine each item once with `is_dropped`.
   void sweep(size_t buckets, uint64_t now_ms, uint32_t era,
@@ -140,8 +129,6 @@ private:
   uint64_t next_version_;
   /// Items with lower versions were flushed, and are not in the totals.
   uint64_t min_version_ = 0;
-  /// By source: its items with lower versions are dropped.
-  std::vector<uint64_t> min_version_of_;
   /// 0: no flush is pending.
   uint64_t flush_at_ms_ = 0;
   item_totals totals_;

@@ -33,8 +33,6 @@ public:
   /// Call it several times a second, and before `decide`.
   void advance(const epoch& current, uint64_t now_us, bool has_lease);
   void heard_from(member_index m);
-  /// Leaves out the time in which this node was paused or had no lease.
-  uint64_t silence_us(member_index m) const;
   /// The change to propose now, if any.
   std::optional<suspend_cache_owners> decide(const epoch& current,
                                              const conditions& now);
@@ -47,6 +45,8 @@ private:
     bool was_heard = false;
   };
 
+  /// Leaves out the time in which this node was paused or had no lease.
+  uint64_t silence_us(member_index m) const;
   bool has_failed(const epoch& current, member_index m, health state) const;
 
   member_index self_;

@@ -106,7 +106,7 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
   auto slot = core::slot_of(key, ks->settings->hash_tags);
   if (cache_->state_of(*ks, slot) != cache_access::slot_state::ready)
     return false;
-  cache_->visit(*ks, slot, key, {core::source_of(with_.node->self)}, visit);
+  cache_->visit(*ks, slot, key, false, visit);
   auto& worker = with_.node->worker;
   ++(writes ? worker.counters.puts : worker.counters.gets);
   ended_request ended{writes ? client_verb::put : client_verb::get};

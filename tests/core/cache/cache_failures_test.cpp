@@ -1,4 +1,4 @@
-// What a cache does with items after failed writes and failed nodes.
+// What a cache does with items after failed writes.
 
 #define CAF_SUITE core.cache_failures
 
@@ -9,8 +9,6 @@
 
 #include <caf/test/unit_test.hpp>
 
-#include <array>
-
 namespace cache_failures_test {
 
 using namespace covey::core;
@@ -19,12 +17,8 @@ using kind = memcached::operation::kind;
 namespace {
 
 struct fixture {
-  bool run(kind what, item_source source, bool has_failed = false) {
-    cached_item item{log,
-                     {"k", hash64("k")},
-                     {},
-                     {5000, 5000},
-                     {source, has_failed, is_failing.data()}};
+  bool run(kind what, bool has_failed = false) {
+    cached_item item{log, {"k", hash64("k")}, {}, {5000, 5000}, has_failed};
     memcached::operation op{what, "1"};
     if (what == kind::touch)
       op.ttl = 60;
@@ -33,7 +27,6 @@ struct fixture {
   }
 
   item_log log{1 << 16, 1};
-  std::array<std::atomic<bool>, 3> is_failing{};
 };
 
 } // namespace
@@ -43,23 +36,10 @@ CAF_TEST_FIXTURE_SCOPE(cache_failures_tests, fixture)
 CAF_TEST(a failed write removes only what it would have replaced) {
   for (auto what : {kind::set, kind::remove, kind::increment, kind::append,
                     kind::add, kind::touch}) {
-    run(kind::set, 1);
-    run(what, 1, true);
-    CAF_CHECK_EQUAL(run(kind::get, 1),
-                    what == kind::add || what == kind::touch);
+    run(kind::set);
+    run(what, true);
+    CAF_CHECK_EQUAL(run(kind::get), what == kind::add || what == kind::touch);
   }
-}
-
-CAF_TEST(an item goes with the node through which it was stored) {
-  run(kind::set, 1);
-  log.drop_source(2);
-  CAF_CHECK(run(kind::get, 2));
-  log.drop_source(1);
-  CAF_CHECK(!run(kind::get, 1));
-  is_failing[1] = true;
-  run(kind::set, 1);
-  CAF_CHECK(run(kind::get, 1));
-  CAF_CHECK(!run(kind::get, 2));
 }
 
 CAF_TEST(too many failed writes empty their keyspace on the owner) {
