@@ -137,6 +137,8 @@ keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
     if (altered->replication && existing != nullptr && !existing->is_cache()
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
+    else if (altered->sharding && existing != nullptr && existing->is_cache())
+      effect = keyspace_effect::changes_admission;
   }
   // After the reply, a client can use the port on any node.
   if ((in.has_serves() || in.has_standby()) && effect == keyspace_effect::none)

@@ -54,6 +54,8 @@ void cache_access::refresh() {
 
 cache_access::slot_state cache_access::state_of(const cache_keyspace& ks,
                                                 uint16_t slot) const {
+  if (ks.settings->is_client_sharded())
+    return slot_state::ready;
   const auto& x = ks.slots.at(slot);
   if (x.owner != node_->self)
     return slot_state::remote;

@@ -43,6 +43,11 @@ public:
   bool has_lease() const {
     return now_us_ < lease_end_us_;
   }
+  /// The member that stores the slot's items for the clients of this node.
+  core::member_index owner_of(const cache_keyspace& ks, uint16_t slot) const {
+    return ks.settings->is_client_sharded() ? node_->self
+                                            : ks.slots.at(slot).owner;
+  }
   slot_state state_of(const cache_keyspace& ks, uint16_t slot) const;
   /// Whether no former owner can still serve one of this node's slots.
   bool has_taken_over(const cache_keyspace& ks) const;

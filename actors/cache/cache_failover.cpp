@@ -65,7 +65,7 @@ void cache_failover::end_handover() {
 }
 
 void cache_failover::tick(const cache_view& view, uint64_t now_us) {
-  if (view.keyspaces.empty()) {
+  if (!view.has_owners) {
     node_->worker.counters.cache_suspended_members = 0;
     return end_handover();
   }

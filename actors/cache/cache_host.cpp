@@ -60,6 +60,8 @@ void cache_host_state::dispatch(request&& x) {
       && body->expected != ks->settings->placements)
     return refuse(x, errc::unavailable,
                   "the members have changed during the flush; retry it");
+  if (ks->settings->is_client_sharded())
+    return dispatch_local(x, *body, *ks);
   auto owner = ks->slots.at(x.op.slot).owner;
   if (owner == node_->self)
     dispatch_owned(std::move(x), *body, *ks);
@@ -73,6 +75,21 @@ void cache_host_state::dispatch(request&& x) {
            "are upgraded");
   else
     forward(std::move(x), owner);
+}
+
+void cache_host_state::dispatch_local(const request& x,
+                                      const core::cache_request& body,
+                                      const cache_keyspace& ks) {
+  // The peer has an older epoch. It serves the request once it has this one.
+  if (x.peer)
+    refuse(x, errc::not_owner);
+  else if (body.what == owner_request::item_call)
+    respond(x, execute(x, body, ks));
+  else
+    refuse(x, errc::bad_message,
+           "keyspace " + ks.settings->name
+             + " has the sharding client, so only Memcached clients know which "
+               "node has a key; use the Memcached port, or another keyspace");
 }
 
 void cache_host_state::dispatch_owned(request&& x,
@@ -182,13 +199,14 @@ void cache_host_state::invalidate(const request& x) {
   const auto* ks = cache_->view().find(x.op.keyspace);
   if (!body || !body->is_on_key() || body->is_read || ks == nullptr)
     return;
-  auto owner = ks->slots.at(x.op.slot).owner;
+  auto owner = cache_->owner_of(*ks, x.op.slot);
   if (owner == node_->self)
     execute(x, {owner_request::invalidate, x.op.payload()}, *ks);
-  if (!x.client)
+  if (!x.client || ks->settings->is_client_sharded())
     return;
-  failed_writes_.add(owner, {x.op.keyspace, x.op.slot, x.op.key.str(),
-                             core::invalidation_of(x.op.payload())});
+  failed_writes_.add(owner,
+                     {x.op.keyspace, x.op.slot, x.op.key.str(),
+                      core::invalidation_of(x.op.payload(), x.op.key.size())});
   // It must precede the client's next write of the key.
   send_invalidations(owner);
 }
@@ -205,7 +223,7 @@ void cache_host_state::send_invalidations(core::member_index owner) {
   for (auto& write : failed_writes_.take(owner, invalidations_per_batch)) {
     const auto* ks = cache_->view().find(write.keyspace);
     auto to = ks != nullptr && !write.key.empty()
-                ? ks->slots.at(write.slot).owner
+                ? cache_->owner_of(*ks, write.slot)
                 : owner;
     // This node has applied it already, or has taken the slot over since.
     if (to == node_->self || (to == owner && !is_reachable))
@@ -290,7 +308,7 @@ void cache_host_state::tick() {
   cache_->refresh();
   cache_->sweep();
   auto now_us = cache_->now_us();
-  if (lease_ && !cache_->view().keyspaces.empty())
+  if (lease_ && cache_->view().has_owners)
     renew_lease();
   if (failover_)
     failover_->tick(cache_->view(), now_us);
@@ -378,7 +396,7 @@ cache_host_state::start(const cache_host_config& config,
       auto done = [promise]() mutable {
         promise.deliver(true);
       };
-      if (failover_ && !cache_->view().keyspaces.empty())
+      if (failover_ && cache_->view().has_owners)
         failover_->hand_over(done);
       else
         done();

@@ -65,6 +65,9 @@ private:
   void add(client_op& op, const client_asker_actor& from);
   /// Serves, forwards, holds or refuses the request.
   void dispatch(request&& x);
+  /// For a cache that clients shard.
+  void dispatch_local(const request& x, const core::cache_request& body,
+                      const cache_keyspace& ks);
   void dispatch_owned(request&& x, const core::cache_request& body,
                       const cache_keyspace& ks);
   void forward(request&& x, core::member_index owner);

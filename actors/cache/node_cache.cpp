@@ -69,10 +69,15 @@ node_cache::newest_view(const node_context& node) {
                                has_same_size
                                  ? old->stripes
                                  : make_stripes(ks.cache_mb, current->random)});
-    next->ready_us
-      = std::max(next->ready_us, next->keyspaces.back().slots.ready_us());
+    if (!ks.is_client_sharded()) {
+      next->has_owners = true;
+      next->ready_us
+        = std::max(next->ready_us, next->keyspaces.back().slots.ready_us());
+    }
     // The new era has invalidated the items; this frees their memory at once.
-    if (has_same_size && old->settings->emptied_us != ks.emptied_us)
+    if (has_same_size
+        && (old->settings->emptied_us != ks.emptied_us
+            || old->settings->sharding != ks.sharding))
       for (auto& stripe : *old->stripes)
         stripe.lock()->flush(0, node.expired_us() / 1000);
   }

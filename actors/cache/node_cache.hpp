@@ -31,7 +31,9 @@ struct cache_view {
   std::shared_ptr<const core::cluster_view> cluster;
   /// Without removed ones.
   std::vector<cache_keyspace> keyspaces;
-  /// The latest `slot_ownership::ready_us`.
+  /// Some cache has the sharding `cluster`, and so needs leases and failovers.
+  bool has_owners = false;
+  /// The latest `slot_ownership::ready_us` of those caches.
   uint64_t ready_us = 0;
   /// Every release that can read the epoch has `core::feature::cache_failover`.
   bool implies_failover = false;

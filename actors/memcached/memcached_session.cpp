@@ -78,7 +78,8 @@ basic_session::step memcached_session::start_command(std::string_view& input) {
     = parse(rest, next_state, may().is_known() ? limits : anonymous_limits, x);
   // The client may have stored a newer value through another node since.
   if (replaces_any_value(x) && host().has_just_resumed())
-    if (const auto* ks = keyspace().keyspace(); ks != nullptr && ks->is_cache())
+    if (const auto* ks = keyspace().keyspace();
+        ks != nullptr && ks->is_cache() && !ks->is_client_sharded())
       x.op.ttl = -1;
   if (is_whole && (pause_.is_on() || !run(x)))
     return step::must_wait;
@@ -278,7 +279,10 @@ bool memcached_session::run_flush(const protocol::command& x) {
     port.end_request(0, 0, ended);
     respond(result);
   };
-  if (ks != nullptr && ks->is_cache()) {
+  auto at_ms = delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0;
+  if (ks != nullptr && ks->is_client_sharded()) {
+    flush_own_items(host(), *ks, at_ms, done);
+  } else if (ks != nullptr && ks->is_cache()) {
     // An epoch also fences the owners that cannot be reached.
     auto or_else_empty = [&port = host(), name = config_.keyspace, delay,
                           done](const core::reply& result) {
@@ -287,9 +291,7 @@ bool memcached_session::run_flush(const protocol::command& x) {
       else
         done(result);
     };
-    flush_cache(host(), *ks,
-                delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0,
-                or_else_empty);
+    flush_cache(host(), *ks, at_ms, or_else_empty);
   } else if (!keyspace().is_linearizable()) {
     done(core::reply::error(needs_item_keyspace));
   } else if (delay != 0) {

@@ -59,6 +59,8 @@ size_t voters_up(const reachable_members& members) {
 uint32_t failed_cache_slots(const reachable_members& members,
                             const core::placed_keyspace& ks) {
   const auto& view = members.view;
+  if (ks.is_client_sharded())
+    return 0;
   if (voters_up(members) < core::confirmations_needed(view.epoch()))
     return core::slot_count;
   uint32_t result = 0;

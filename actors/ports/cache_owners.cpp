@@ -8,10 +8,11 @@ namespace covey {
 
 namespace {
 
-/// Replies with the sum of the owners' replies, or OK to a write.
-void ask_each_owner(keyspace_host& host, const core::placed_keyspace& ks,
-                    const core::cache_request& request, reply_to done) {
-  auto slots = core::slot_of_each_owner(ks);
+/// Sends the request once for each slot. Replies with the sum of the replies,
+/// or OK to a write.
+void ask_for_slots(keyspace_host& host, const core::placed_keyspace& ks,
+                   const std::vector<uint16_t>& slots,
+                   const core::cache_request& request, reply_to done) {
   auto total = std::make_shared<core::reply>(
     request.is_read ? core::reply::integer(0) : core::reply::ok());
   batch_handlers handlers;
@@ -33,7 +34,21 @@ void ask_each_owner(keyspace_host& host, const core::placed_keyspace& ks,
     std::move(handlers));
 }
 
+void ask_each_owner(keyspace_host& host, const core::placed_keyspace& ks,
+                    const core::cache_request& request, reply_to done) {
+  ask_for_slots(host, ks, core::slot_of_each_owner(ks), request,
+                std::move(done));
+}
+
 } // namespace
+
+void flush_own_items(keyspace_host& host, const core::placed_keyspace& ks,
+                     uint64_t at_ms, reply_to done) {
+  // An invalidation is never forwarded, so any slot will do.
+  ask_for_slots(host, ks, {0},
+                {core::cache_request::kind::invalidate, {}, at_ms},
+                std::move(done));
+}
 
 void flush_cache(keyspace_host& host, const core::placed_keyspace& ks,
                  uint64_t at_ms, reply_to done) {

@@ -8,8 +8,12 @@
 
 namespace covey {
 
-// Each of these fails if an owner is unavailable, because its items could
-// return with it.
+/// This node alone drops its items at `at_ms`, or now if that is 0. Replies OK.
+void flush_own_items(keyspace_host& host, const core::placed_keyspace& ks,
+                     uint64_t at_ms, reply_to done);
+
+// Each of the following fails if an owner is unavailable, because its items
+// could return with it.
 
 /// Each owner drops its items at `at_ms`, or now if that is 0. Replies OK.
 void flush_cache(keyspace_host& host, const core::placed_keyspace& ks,

@@ -143,13 +143,14 @@ std::optional<cache_request> decode_cache_request(std::string_view bytes) {
   return in.ok() ? std::optional{result} : std::nullopt;
 }
 
-std::string invalidation_of(std::string_view write) {
+std::string invalidation_of(std::string_view write, size_t key_bytes) {
   // A failed attempt to take a lock must not remove the lock. Such a write is
   // small, and a large one need not be kept.
   constexpr size_t max_kept_bytes = 1024;
   auto removal = encode(cache_request{cache_kind::remove});
   return encode(cache_request{
-    cache_kind::invalidate, write.size() <= max_kept_bytes ? write : removal});
+    cache_kind::invalidate,
+    write.size() <= key_bytes + max_kept_bytes ? write : removal});
 }
 
 void append_call(const argument_list& call, std::string& payload) {

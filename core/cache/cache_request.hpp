@@ -40,7 +40,8 @@ struct cache_request {
     /// The result is an encoded reply with the number of the owner's items.
     count = 11,
     /// `payload` is an encoded write that has failed. The item is removed if
-    /// the write would have replaced it. Without a key, all items are removed.
+    /// the write would have replaced it. Without a key, it is a `flush` of
+    /// the node that receives it, whichever slots that node owns.
     invalidate = 12,
   };
 
@@ -72,8 +73,8 @@ inline bool is_owner_unavailable(errc code) {
 std::string encode(const cache_request& x);
 /// The payload is a view into `bytes`.
 std::optional<cache_request> decode_cache_request(std::string_view bytes);
-/// The `invalidate` request for an encoded write.
-std::string invalidation_of(std::string_view write);
+/// The `invalidate` request for an encoded write, which may contain its key.
+std::string invalidation_of(std::string_view write, size_t key_bytes);
 void append_call(const argument_list& call, std::string& payload);
 /// The value is a view into `bytes`.
 std::optional<item> decode_item(std::string_view bytes);

@@ -29,7 +29,7 @@ std::vector<failed_writes::write> failed_writes::take(member_index owner,
   auto& from = owners_[owner];
   std::vector<write> result;
   for (auto keyspace : std::exchange(from.keyspaces, {}))
-    result.push_back({keyspace, 0, {}, invalidation_of({})});
+    result.push_back({keyspace, 0, {}, invalidation_of({}, 0)});
   for (; !from.writes.empty() && result.size() < count;
        from.writes.pop_front()) {
     bytes_ -= memory_of_write(from.writes.front());

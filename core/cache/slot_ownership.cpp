@@ -8,7 +8,8 @@ namespace covey::core {
 slot_ownership::slot_ownership(const placed_keyspace& ks,
                                const slot_ownership* before,
                                const arrival& view)
-  : slots_(slot_count), placements_(ks.placements), emptied_us_(ks.emptied_us) {
+  : slots_(slot_count), placements_(ks.placements), emptied_us_(ks.emptied_us),
+    is_client_sharded_(ks.is_client_sharded()) {
   auto changes = placements_ - (before != nullptr ? before->placements_ : 0);
   auto is_emptied = before != nullptr && before->emptied_us_ != emptied_us_;
   if (before != nullptr) {
@@ -18,9 +19,11 @@ slot_ownership::slot_ownership(const placed_keyspace& ks,
   }
   if (changes > 0)
     ready_us_ = view.leases_end_us;
-  // In a placement that this process has not seen, any slot may have had
-  // another owner.
-  auto has_gap = changes > (before != nullptr ? 1 : 0);
+  // In a placement that this process has not seen, or while clients chose the
+  // nodes, any node may have had items of any slot.
+  auto has_other_sharding
+    = before != nullptr && before->is_client_sharded_ != is_client_sharded_;
+  auto has_gap = changes > (before != nullptr ? 1 : 0) || has_other_sharding;
   for (uint32_t i = 0; i < slot_count; ++i) {
     auto& x = slots_[i];
     auto owner = ks.at(static_cast<uint16_t>(i))[0];

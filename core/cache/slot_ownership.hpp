@@ -10,7 +10,8 @@
 
 namespace covey::core {
 
-/// One node's knowledge in one view. Immutable.
+/// One node's knowledge in one view. Immutable. Of a cache that clients shard,
+/// only the eras matter.
 class slot_ownership {
 public:
   struct slot {
@@ -60,6 +61,7 @@ private:
   std::vector<slot> slots_;
   uint64_t placements_;
   uint64_t emptied_us_;
+  bool is_client_sharded_;
   uint32_t era_ = 0;
   uint64_t ready_us_ = 0;
 };

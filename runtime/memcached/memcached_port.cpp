@@ -1,6 +1,7 @@
 #include "covey/runtime/memcached/memcached_port.hpp"
 
 #include "covey/actors/memcached/memcached_session.hpp"
+#include "covey/runtime/memcached/service_watch.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/port_opening.hpp"
 
@@ -80,7 +81,7 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   auto counters = std::make_shared<std::vector<port_counters>>(
     std::max<size_t>(config.runtime.workers, 1));
   out->start_protocol
-    = [limits, counters](port_host&, const std::string& keyspace,
+    = [limits, counters](port_host& host, const std::string& keyspace,
                          const node_context& worker, request_latencies&) {
         auto report = [&worker, limits, counters](std::string_view group) {
           auto lines = memcached_statistics(group, worker, limits);
@@ -90,10 +91,15 @@ open_memcached_port(const node_config& config, storage::failure& error) {
         };
         memcached::session_config session{keyspace, limits.value_bytes, report,
                                           &counters->at(worker.worker.index)};
-        return basic_protocol{[session](session_start start) {
+        basic_protocol result{[session](session_start start) {
           return std::make_shared<memcached::memcached_session>(
             std::move(start), session);
         }};
+        result.is_out_of_service
+          = [watch = service_watch{host, worker, keyspace}]() mutable {
+              return watch.is_out_of_service();
+            };
+        return result;
       };
   return out;
 }

@@ -34,6 +34,8 @@ basic_port_state::start(pointer actor,
       broker_->sweep();
       if (protocol_->on_tick)
         protocol_->on_tick();
+      if (protocol_->is_out_of_service)
+        broker_->refuse_clients(protocol_->is_out_of_service());
       broker_->flush();
     },
     [this](port_timer_atom, uint64_t timer) {

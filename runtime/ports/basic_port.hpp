@@ -25,6 +25,9 @@ struct basic_protocol {
     open_session;
   /// May be empty.
   std::function<void()> on_tick{};
+  /// Called on every tick. While it returns true, the port has no clients. May
+  /// be empty.
+  std::function<bool()> is_out_of_service{};
 };
 
 /// What a protocol adds to the settings of its port.

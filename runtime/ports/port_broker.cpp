@@ -11,6 +11,8 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <sys/socket.h>
+#include <unistd.h>
 
 namespace covey::runtime {
 
@@ -65,6 +67,14 @@ private:
   caf::io::broker& self_;
   caf::strong_actor_ptr keeps_alive_;
 };
+
+/// Some clients, such as pymemcache, do not count an orderly close as a failure
+/// of the server.
+void reset_connection(int socket) {
+  linger at_once{1, 0};
+  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+  ::close(socket);
+}
 
 std::shared_ptr<request_gate> gate_of(const node_context& node) {
   auto result = node.worker.gate.lock();
@@ -195,9 +205,16 @@ void port_broker::listen(const worker_actors& brokers) {
   }
 }
 
+void port_broker::refuse_clients(bool is_on) {
+  if (!std::exchange(refuses_clients_, is_on) && is_on)
+    connections_.drain_sessions();
+}
+
 void port_broker::welcome(accepted_client accepted) {
   if (draining_since_ms_ != 0)
     return;
+  if (refuses_clients_)
+    return reset_connection(accepted.socket->release());
   protocol_.refresh();
   if (!accepted.admission)
     accepted.admission = connections_.evict_pending_login();

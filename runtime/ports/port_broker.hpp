@@ -55,6 +55,9 @@ public:
     connections_.drain_sessions();
   }
 
+  /// While this is on, connections are drained and new ones are reset.
+  void refuse_clients(bool is_on);
+
   /// The request waits while the node is overloaded.
   void ask(client_op&& op, answer_to&& done) {
     board_.add(std::move(op), std::move(done), worker_.node->wall_us());
@@ -115,6 +118,7 @@ private:
   /// Not 0: the node has been stopping since then.
   uint64_t draining_since_ms_ = 0;
   caf::response_promise drained_;
+  bool refuses_clients_ = false;
   bool is_flush_scheduled_ = false;
   bool is_retry_scheduled_ = false;
 };

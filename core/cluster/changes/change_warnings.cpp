@@ -142,7 +142,7 @@ void warn_of_stale_reads(const keyspace& from, const keyspace& to,
 
 void warn_of_cache(const keyspace& from, const keyspace& to,
                    warning_list& out) {
-  if (from.cache_mb != to.cache_mb)
+  if (from.cache_mb != to.cache_mb || from.sharding != to.sharding)
     out.emplace_back("all cached items are dropped");
   else if (from.placements != to.placements)
     out.emplace_back("cached items whose slot gets another owner are dropped");

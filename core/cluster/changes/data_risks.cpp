@@ -88,7 +88,8 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
                                     + std::to_string(to.default_ttl_s)
                                     + " s, which deletes data");
   if (to.is_cache()
-      && (from.cache_mb != to.cache_mb || from.replication != to.replication))
+      && (from.cache_mb != to.cache_mb || from.sharding != to.sharding
+          || from.replication != to.replication))
     add(risk_condition::has_keys, " drops cached items, which deletes data");
   else if (drops_replicas(x, from, to))
     add(risk_condition::has_keys, " loses replicas, which deletes their data");

@@ -482,13 +482,16 @@ std::string why_unreadable(const epoch& from, const changer& made) {
 }
 
 /// Empty if the change suits the cluster version.
-std::string why_version_forbids(const changer& made) {
+std::string why_version_forbids(const epoch& from, const changer& made) {
   const auto& next = made.next;
   if (made.joiner_format < next.version)
     return "the joining node runs an older version than the cluster version "
            + release_of(next.version) + "; upgrade the node first";
   auto used = feature{format_of(next)};
-  if (needs_cluster_version(used) && !has_feature(next.version, used))
+  // The founders' settings can put such a feature into the first epoch, which
+  // has no version.
+  if (needs_cluster_version(used)
+      && !has_feature(std::max(next.version, format_of(from)), used))
     return unfinished_upgrade_error(used);
   return {};
 }
@@ -534,7 +537,7 @@ changed_epoch make_next(const epoch& from, const epoch_change& change,
   if (auto error = update_places(from, change, allows_places, with);
       !error.empty())
     return refused_change(from, change, std::move(error));
-  if (auto error = why_version_forbids(with); !error.empty())
+  if (auto error = why_version_forbids(from, with); !error.empty())
     return {std::nullopt, std::move(error)};
   changed_epoch result;
   result.error = why_unreadable(from, with);

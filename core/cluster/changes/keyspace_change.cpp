@@ -149,20 +149,22 @@ std::string change(epoch& next, const suspend_cache_owners& x) {
 void count_cache_placement(const epoch& from, epoch& next) {
   if (!has_feature(format_of(from), feature::caches))
     return;
-  auto has_cache = std::any_of(next.keyspaces.begin(), next.keyspaces.end(),
-                               [](const keyspace& k) {
-                                 return k.is_cache() && !k.removed;
-                               });
+  auto has_owners = std::any_of(
+    next.keyspaces.begin(), next.keyspaces.end(), [](const keyspace& k) {
+      return k.is_cache() && !k.removed && !k.is_client_sharded();
+    });
   // A generation begins only if all its members are up.
   for (auto& m : next.members)
-    if (!has_cache || m.state == member_state::removed
+    if (!has_owners || m.state == member_state::removed
         || next.id.generation != from.id.generation)
       m.is_cache_suspended = false;
   auto has_other_members = cache_owners(from) != cache_owners(next);
   for (auto& k : next.keyspaces)
     if (const auto* old = from.find_keyspace(k.name);
         k.is_cache() && old != nullptr
-        && (has_other_members || old->replication != k.replication))
+        && ((has_other_members && !k.is_client_sharded())
+            || old->replication != k.replication
+            || old->sharding != k.sharding))
       ++k.placements;
 }
 

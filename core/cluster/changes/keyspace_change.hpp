@@ -35,8 +35,8 @@ inline constexpr const char* settings_already_apply
 std::string describe_closing(const keyspace& x);
 
 /// Increments `placements` of each cache keyspace if `next`, which follows
-/// `from`, may give any slot another owner. Ends the suspensions that have
-/// lost their purpose.
+/// `from`, may give any slot another owner, or has another sharding. Ends the
+/// suspensions that have lost their purpose.
 void count_cache_placement(const epoch& from, epoch& next);
 
 } // namespace covey::core

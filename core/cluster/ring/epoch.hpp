@@ -159,6 +159,14 @@ inline constexpr uint64_t max_default_ttl_s = 3'153'600'000;
 inline constexpr uint32_t default_cache_mb = 64;
 inline constexpr uint32_t max_cache_mb = 1 << 20;
 
+/// Who chooses the node that stores an item of a cache.
+enum class cache_sharding : uint8_t {
+  /// The owner of the key's slot stores it, and other nodes forward requests.
+  cluster,
+  /// The node that receives it stores it. No slot has an owner.
+  client,
+};
+
 /// Limits on a keyspace in the whole cluster. 0 means no limit.
 struct keyspace_quota {
   /// Of one copy of the data.
@@ -213,7 +221,8 @@ struct keyspace {
   // Only of a cache keyspace.
   /// The memory for its items on each node.
   uint32_t cache_mb = default_cache_mb;
-  /// The number of epochs that have changed the owners of its slots.
+  /// The number of epochs that have changed the owners of its slots, or its
+  /// `sharding`.
   uint64_t placements = 0;
   /// Only a linearizable keyspace can turn it on.
   feed_settings feed{};
@@ -243,6 +252,10 @@ struct keyspace {
   }
   bool is_cache() const {
     return policy == conflict_policy::cache;
+  }
+  /// Only a cache can be.
+  bool is_client_sharded() const {
+    return sharding == cache_sharding::client;
   }
 };
 

@@ -301,6 +301,11 @@ private:
       problem(label
               + ": a cache keeps one copy of each item; omit the replication, "
                 "or name one data centre as in dc1:1");
+    else if (x.is_client_sharded() && x.replication.total == 0)
+      problem(
+        label
+        + ": with the sharding client, every node stores items; set the "
+          "replication to 1, and give clients the nodes of their data centre");
   }
 
   void check_feed(const std::string& label, const keyspace& x) {

@@ -50,6 +50,9 @@ std::string why_unsuitable(const keyspace& ks, std::string_view port) {
   if (port == "memcached" && !ks.is_cache() && !ks.is_linearizable())
     return "keyspace " + ks.name
            + " must have the policy cache or linearizable to serve memcached";
+  if (port != "memcached" && ks.is_client_sharded())
+    return "keyspace " + ks.name + " must have the sharding cluster to serve "
+           + std::string{port};
   if (port == "dynamodb" && (!ks.layout.is_ordered || ks.default_ttl_s != 0))
     return "keyspace " + ks.name
            + " must be ordered and have no default TTL to serve dynamodb";

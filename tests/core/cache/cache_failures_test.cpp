@@ -3,6 +3,7 @@
 #define CAF_SUITE core.cache_failures
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cache/cache_request.hpp"
 #include "covey/core/cache/cached_item.hpp"
 #include "covey/core/cache/failed_writes.hpp"
 #include "covey/core/memcached/operation.hpp"
@@ -40,6 +41,16 @@ CAF_TEST(a failed write removes only what it would have replaced) {
     run(what, true);
     CAF_CHECK_EQUAL(run(kind::get), what == kind::add || what == kind::touch);
   }
+}
+
+CAF_TEST(a long key does not make a failed write an unconditional removal) {
+  std::string write(8192 + 100, 'w');
+  auto is_kept = [&write](size_t key_bytes) {
+    auto bytes = invalidation_of(write, key_bytes);
+    return decode_cache_request(bytes).value().payload == write;
+  };
+  CAF_CHECK(is_kept(8192));
+  CAF_CHECK(!is_kept(10));
 }
 
 CAF_TEST(too many failed writes empty their keyspace on the owner) {

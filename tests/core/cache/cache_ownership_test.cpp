@@ -76,6 +76,42 @@ CAF_TEST(only slots that may have had another owner are dropped and wait) {
                   std::pair(slot_count, 0U));
 }
 
+CAF_TEST(a cache that clients shard is emptied only by a change of sharding) {
+  auto with_sharding = [](const epoch& x, cache_sharding who) {
+    alter_keyspace change;
+    change.name = "cache";
+    change.sharding = who;
+    return after(x, change);
+  };
+  auto first = cluster_with_cache(4);
+  first.version = format_of(feature::local_caches);
+  first.members[1].is_cache_suspended = true;
+  auto known = ownership(first, nullptr);
+  auto local = with_sharding(first, cache_sharding::client);
+  CAF_CHECK(!local.members[1].is_cache_suspended);
+  CAF_CHECK_EQUAL(dropped_and_waiting(ownership(local, &known)).first,
+                  slot_count);
+
+  auto started = ownership(local, nullptr);
+  auto leaving = after(local, leave_member{id_of(first, "n4")});
+  CAF_CHECK_EQUAL(dropped_and_waiting(ownership(leaving, &started)).first, 0U);
+  auto shared = with_sharding(local, cache_sharding::cluster);
+  // The node may miss the epoch in between.
+  for (const auto& x : {shared, with_sharding(shared, cache_sharding::client)})
+    CAF_CHECK_EQUAL(dropped_and_waiting(ownership(x, &started)).first,
+                    slot_count);
+}
+
+CAF_TEST(only founders can choose the sharding before the cluster version) {
+  auto x = cluster_with_cache(3);
+  alter_keyspace change;
+  change.name = "cache";
+  change.sharding = cache_sharding::client;
+  CAF_CHECK(contains(why(x, change), "covey upgrade finish"));
+  x.keyspaces.front().sharding = cache_sharding::client;
+  CAF_CHECK_EQUAL(why(x, remove_member{id_of(x, "n3")}), "");
+}
+
 CAF_TEST(a slot is released early only by its one known previous owner) {
   auto first = cluster_with_cache(2);
   auto known = ownership(first, nullptr);

@@ -137,4 +137,20 @@ CAF_TEST(a delayed flush drops what was stored until its time) {
   CAF_CHECK(x.find("late") != nullptr);
 }
 
+CAF_TEST(keys of 8 KB that differ only at the end are different items) {
+  fixture x;
+  auto key_of = [](int i) {
+    return std::string(8188, 'k') + std::to_string(1000 + i);
+  };
+  // The log wraps around several times.
+  for (int i = 0; i < 50; ++i) {
+    CAF_REQUIRE(x.store(key_of(i), std::to_string(i)) != nullptr);
+    for (int j = std::max(i - 1, 0); j <= i; ++j) {
+      const auto* found = x.find(key_of(j));
+      CAF_REQUIRE(found != nullptr && found->key() == key_of(j));
+      CAF_CHECK(found->value() == std::to_string(j));
+    }
+  }
+}
+
 } // namespace item_log_test
