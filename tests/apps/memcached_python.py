@@ -1,6 +1,8 @@
 """pymemcache, pylibmc and Django's cache: see tests/harness/cache_apps.py."""
 
+import os
 import sys
+from collections.abc import Callable
 from typing import Any
 
 import django  # type: ignore[import]
@@ -68,12 +70,15 @@ def check_django(cache: Any) -> None:
 
 def main() -> None:
     library, servers = sys.argv[1], sys.argv[2:]
+    check: Callable[[Any], None]
     if library == "django":
-        check_django(client := django_cache(servers))
+        client, check = django_cache(servers), check_django
     elif library == "pymemcache":
-        check_pymemcache(client := HashClient(servers))
+        client, check = HashClient(servers), check_pymemcache
     else:
-        check_pylibmc(client := pylibmc.Client(servers, binary=library == "pylibmc-binary"))
+        client, check = pylibmc.Client(servers, binary=library == "pylibmc-binary"), check_pylibmc
+    if "SKIP_CHECKS" not in os.environ:
+        check(client)
     for line in sys.stdin:
         key, *value = line.split()
         try:

@@ -14,6 +14,7 @@ from tests.harness.node import is_listening
 
 WAIT_SECONDS = 60
 CACHE = {"default": {"policy": "cache"}}
+CLIENT_SHARDED = {"default": {"policy": "cache", "sharding": "client"}}
 LINEARIZABLE = {"default": {"policy": "linearizable", "partitions": 4}}
 PATIENT = {"memcached.cache-timeout-ms": 10_000, "gossip.suspect-pause-ms": 3_500}
 HEADER = struct.Struct(">BBHBBHIIQ")
@@ -134,6 +135,17 @@ def wait_until_writable(connection: Connection) -> None:
     """Until every slot has an owner that is ready, or every partition a leader."""
     for key in SPREAD_KEYS:
         wait_until(lambda: connection.text(f"delete {key}") == "NOT_FOUND", WAIT_SECONDS, key)
+
+
+def resets_connections(node: Any) -> bool:
+    """Whether a new connection fails in a way that every client library counts."""
+    try:
+        with socket.create_connection(("127.0.0.1", port_of(node)), WAIT_SECONDS) as client:
+            client.sendall(b"version\r\n")
+            client.recv(100)
+    except (ConnectionResetError, BrokenPipeError):
+        return True
+    return False
 
 
 class MemcachedCase(ProcessTest):

@@ -1,12 +1,14 @@
 """The slots of a cache move away from a node that fails or stops, and back."""
 
+import json
 import shutil
 import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import PORT_POOL, Cluster, wait_until
-from tests.harness.failover import HAPROXY, running_haproxy
+from tests.harness.cache_faults import running_proxy
+from tests.harness.cluster import Cluster, wait_until
+from tests.harness.failover import HAPROXY
 from tests.harness.memcached import (
     CACHE,
     PATIENT,
@@ -15,10 +17,9 @@ from tests.harness.memcached import (
     Connection,
     MemcachedCase,
     add_ports,
-    port_of,
+    resets_connections,
     wait_until_writable,
 )
-from tests.harness.node import is_listening
 
 
 class FailoverTest(MemcachedCase):
@@ -39,11 +40,14 @@ class FailoverTest(MemcachedCase):
     def test_slots_move_away_and_back_without_their_old_values(self) -> None:
         cluster = self.start_memcached(3)
         client, node = self.connect(cluster["n1"]), cluster["n3"]
+        rings = {x: json.loads(cluster.covey("ring", x, "--json").out) for x in SPREAD_KEYS}
+        of_others = [key for key, ring in rings.items() if ring["homes"][0] != "n3"]
         for fail, heal in (node.kill, node.start), (node.freeze, node.thaw):
-            self.fill(client, "old")
+            # Items that it only forwards must outlast it.
+            self.fill(self.connect(node), "old")
             fail()
             wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n3 is suspended")
-            self.assertEqual(self.values(client), {"old", None})
+            self.assertEqual([x for x in SPREAD_KEYS if client.get(x)], of_others)
             self.fill(client, "new")
             heal()
             cluster.wait_until_whole()
@@ -57,24 +61,27 @@ class FailoverTest(MemcachedCase):
         self.fill(self.connect(cluster["n2"]), "old")
         cluster["n2"].terminate()
         wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n2 is suspended")
-        # The clients of n2 assume that it has lost what they stored.
-        wait_until(lambda: self.values(client) == {None}, WAIT_SECONDS, "the items are dropped")
+        self.assertEqual(self.values(client), {"old", None})
         self.fill(client, "new")
 
-    def test_one_command_makes_a_minority_cache_again(self) -> None:
+    def test_a_minority_disconnects_its_clients_until_one_command_restores_it(self) -> None:
         cluster = self.start_memcached(3)
-        client = self.connect(cluster["n1"])
+        node = cluster["n1"]
+        client = self.connect(node)
         self.fill(client, "old")
         cluster["n2"].kill()
         cluster["n3"].kill()
-        wait_until(lambda: self.values(client) == {None}, WAIT_SECONDS, "the lease ends")
-        for key in SPREAD_KEYS:
-            self.assertRegex(client.text(f"delete {key}"), "^SERVER_ERROR .*covey remove --force")
+        self.assertEqual(client.rest(), b"")
+        wait_until(lambda: resets_connections(node), WAIT_SECONDS, "new connections fail")
+        wait_until(lambda: "covey remove --force" in node.log_text(), WAIT_SECONDS, "the log")
+        self.assertIn("covey remove --force", cluster.covey("delete", "key").err)
         wait_until(
             lambda: cluster.covey("remove", "--force", "n2", "n3").code == 0,
             WAIT_SECONDS,
             "the removal is accepted",
         )
+        wait_until(lambda: not resets_connections(node), WAIT_SECONDS, "the port opens")
+        client = self.connect(node)
         self.assertEqual(self.values(client), {None})
         wait_until_writable(client)
         self.fill(client, "new")
@@ -111,17 +118,7 @@ class FailoverTest(MemcachedCase):
         cluster = Cluster(3, CACHE, PATIENT)
         self.own(cluster)
         add_ports(cluster)
-        port = PORT_POOL.take()
-        settings = {
-            "COVEY_PROXY_ADDRESS": f"127.0.0.1:{PORT_POOL.take()}",
-            "COVEY_MEMCACHED_PROXY_ADDRESS": f"127.0.0.1:{port}",
-        }
-        for i, node in enumerate(cluster, 1):
-            node.knobs["http.port"] = PORT_POOL.take()
-            settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
-            for protocol in "REDIS", "MEMCACHED":
-                settings[f"COVEY_{protocol}_{i}"] = f"127.0.0.1:{port_of(node)}"
-        cluster.start()
+        port = self.enterContext(running_proxy(cluster))
 
         def stores(key: str) -> bool:
             client = Connection(port)
@@ -132,11 +129,9 @@ class FailoverTest(MemcachedCase):
             finally:
                 client.close()
 
-        with running_haproxy(settings):
-            wait_until(lambda: is_listening(port), WAIT_SECONDS, "HAProxy listens")
-            cluster["n1"].kill()
-            for key in SPREAD_KEYS:
-                wait_until(lambda: stores(key), WAIT_SECONDS, f"{key} is stored")
+        cluster["n1"].kill()
+        for key in SPREAD_KEYS:
+            wait_until(lambda: stores(key), WAIT_SECONDS, f"{key} is stored")
 
 
 if __name__ == "__main__":

@@ -181,7 +181,11 @@ class CacheTest(MemcachedCase):
         check(remove_n4, "second", 3)
         cluster["n2"].kill()
         cluster["n3"].kill()
-        wait_until(lambda: not any(map(client.get, SPREAD_KEYS)), WAIT_SECONDS, "the lease ends")
+        wait_until(
+            lambda: not any(cluster.covey("get", key).out for key in SPREAD_KEYS),
+            WAIT_SECONDS,
+            "the lease ends",
+        )
         self.assertGreater(cluster.statistic("n1", "cache.unavailable"), 0)
 
 

@@ -5,7 +5,7 @@ import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cache_apps import Application, replace_values, running_applications
+from tests.harness.cache_apps import Application, running_applications
 from tests.harness.cluster import wait_until
 from tests.harness.memcached import (
     CACHE,
@@ -37,22 +37,6 @@ class ClientsTest(MemcachedCase):
                 if found[key] == "old":
                     self.assertEqual(x.ask(key, "new"), "new", x.name)
         self.check_all_are_writable(cluster, applications)
-
-    def test_writes_that_are_lost_with_a_listed_node_leave_no_stale_value(self) -> None:
-        for listed, fault in (3, "kill"), (3, "terminate"), (1, "kill"):
-            cluster = self.start_memcached(3)
-            ports = [port_of(x) for x in cluster][:listed]
-            with self.subTest(listed=listed, fault=fault), running_applications(ports) as running:
-                getattr(cluster["n1"], fault)()
-                for name in "n2", "n3":
-                    wait_until_writable(self.connect(cluster[name]))
-                replace_values(running)
-                cluster["n1"].start()
-                cluster.wait_until_whole()
-                for x in running:
-                    x.read_all()
-                    self.assertEqual(set(x.stale_reads) - x.unwritten, set())
-            cluster.kill_all()
 
     def test_a_linearizable_keyspace_loses_nothing(self) -> None:
         cluster, applications = self.kill_a_node(LINEARIZABLE)

@@ -14,6 +14,7 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.memcached import (
     CACHE,
+    CLIENT_SHARDED,
     LINEARIZABLE,
     Connection,
     MemcachedCase,
@@ -215,7 +216,7 @@ class CacheComparisonTest(MemcachedCase):
             self.assertEqual(servers[0].rest(), servers[1].rest(), sent)
 
     def test_replies_match_and_memccapable_passes(self) -> None:
-        # Two of three keys are forwarded.
+        # Two of three keys are forwarded, unless the clients shard them.
         cluster = self.start_memcached(3, self.keyspaces)
         self.ports = [
             port_of(cluster["n1"]),
@@ -229,12 +230,16 @@ class CacheComparisonTest(MemcachedCase):
         self.compare_closing()
         self.compare_text(text_commands(random.Random(1)))
         self.compare_binary(binary_commands(random.Random(2)))
-        self.compare_text(meta_commands(random.Random(3), self.keyspaces is CACHE))
+        self.compare_text(meta_commands(random.Random(3), self.keyspaces is not LINEARIZABLE))
         command = ["memccapable", "-h", "127.0.0.1", "-p", str(self.ports[0]), "-t", "60"]
         checked = subprocess.run(command, capture_output=True, text=True, timeout=300)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
         for passed in "ascii cas noreply", "binary getkq":
             self.assertRegex(checked.stdout, passed + r" +\[pass\]")
+
+
+class ClientShardedComparisonTest(CacheComparisonTest):
+    keyspaces = CLIENT_SHARDED
 
 
 class LinearizableComparisonTest(CacheComparisonTest):

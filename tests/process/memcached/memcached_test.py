@@ -22,6 +22,7 @@ from tests.harness.memcached import (
     add_ports,
     packet,
     reference_server,
+    resets_connections,
     wait_until_writable,
 )
 from tests.harness.resources import memory_mb
@@ -134,9 +135,12 @@ class ClusterTest(MemcachedCase):
         self.assertEqual(redis.run(["HLEN", "hash"]), ":1")
         cluster["n2"].kill()
         cluster["n3"].kill()
-        for keys in "session", "session plain other":
-            self.assertRegex(client.text(f"get {keys}"), r"\ASERVER_ERROR [^\n]*\Z")
-        self.assertEqual(client.text("version"), "VERSION 1.6.18")
+        # A command that has started gets an error, and the connection then closes.
+        client.socket.sendall(b"get session plain other\r\n")
+        self.assertRegex(client.rest(), rb"\A(SERVER_ERROR [^\n]*\n)?\Z")
+        wait_until(lambda: resets_connections(cluster["n1"]), WAIT_SECONDS, "new connections fail")
+        cluster["n2"].start()
+        wait_until(lambda: not resets_connections(cluster["n1"]), WAIT_SECONDS, "the port opens")
 
 
 class StatisticsTest(MemcachedCase):

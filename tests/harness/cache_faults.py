@@ -1,0 +1,194 @@
+"""What applications with two processes see when a cache server fails, in covey and in memcached.
+
+Before the fault, the first process gives all its keys the value "old". During the fault it caches
+them again wherever it can, and the second process then overwrites or deletes them. Once the server
+is back, a new process reads the keys.
+"""
+
+import contextlib
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from tests.harness import memcached
+from tests.harness.cache_apps import Application, for_each, running_applications, started_processes
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.failover import running_haproxy
+from tests.harness.node import is_listening
+
+FAULTS = {"kill": signal.SIGKILL, "pause": signal.SIGSTOP, "restart": signal.SIGTERM}
+PAUSE_SECONDS = 6
+# In this time, the libraries that can do so give up on a server.
+GIVING_UP_SECONDS = 4
+MARKERS = memcached.SPREAD_KEYS
+
+
+class MemcachedServer:
+    """Has the few methods of a covey node that a fault needs."""
+
+    def __init__(self, port: int) -> None:
+        self.knobs = {"memcached.port": port}
+        self.start()
+
+    def start(self) -> None:
+        port = memcached.port_of(self)
+        self.process = subprocess.Popen(memcached.reference_command(port))
+        wait_until(lambda: is_listening(port), memcached.WAIT_SECONDS, "memcached listens")
+
+    def wait(self) -> None:
+        self.process.wait()
+
+    def close(self) -> None:
+        self.process.kill()
+        self.wait()
+
+
+@dataclass
+class Servers:
+    """The first of `nodes` fails."""
+
+    nodes: list[Any]
+    # What the applications list.
+    ports: list[int]
+    cluster: Cluster | None = None
+
+    def fails_over(self) -> bool:
+        return len(self.nodes) > len(self.ports)
+
+
+@dataclass
+class Outcome:
+    # By library: the keys that have the value "old" in the end.
+    stale: dict[str, set[str]]
+    # The `MARKERS` that have survived. They were stored before the fault, on each listed server.
+    kept: set[tuple[int, str]]
+    # From the fault until another node could store every key; 0 without a failover.
+    failover_seconds: float
+
+
+@contextlib.contextmanager
+def memcached_servers(ports: list[int]) -> Iterator[Servers]:
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(contextlib.closing(MemcachedServer(x))) for x in ports]
+        yield Servers(nodes, ports)
+
+
+@contextlib.contextmanager
+def running_proxy(cluster: Cluster) -> Iterator[int]:
+    """Starts the cluster, and returns the Memcached port of configs/haproxy.cfg."""
+    port = PORT_POOL.take()
+    settings = {
+        "COVEY_PROXY_ADDRESS": f"127.0.0.1:{PORT_POOL.take()}",
+        "COVEY_MEMCACHED_PROXY_ADDRESS": f"127.0.0.1:{port}",
+    }
+    for i, node in enumerate(cluster, 1):
+        node.knobs["http.port"] = PORT_POOL.take()
+        settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
+        for protocol in "REDIS", "MEMCACHED":
+            settings[f"COVEY_{protocol}_{i}"] = f"127.0.0.1:{memcached.port_of(node)}"
+    cluster.start()
+    with running_haproxy(settings):
+        wait_until(lambda: is_listening(port), memcached.WAIT_SECONDS, "HAProxy listens")
+        yield port
+
+
+@contextlib.contextmanager
+def covey_nodes(sharding: str, knobs: dict[str, Any] | None = None) -> Iterator[Servers]:
+    """Applications list all three nodes, or with the sharding `cluster` only HAProxy."""
+    keyspaces = {"default": {"policy": "cache", "sharding": sharding}}
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(contextlib.closing(Cluster(3, keyspaces, knobs)))
+        memcached.add_ports(cluster)
+        if sharding == "cluster":
+            ports = [stack.enter_context(running_proxy(cluster))]
+        else:
+            cluster.start()
+            ports = [memcached.port_of(x) for x in cluster]
+        for node in cluster:
+            wait_until_serving(memcached.port_of(node))
+        yield Servers(list(cluster), ports, cluster)
+
+
+def connect(port: int) -> contextlib.closing[memcached.Connection]:
+    return contextlib.closing(memcached.Connection(port))
+
+
+def wait_until_serving(port: int) -> None:
+    def accepts_writes() -> bool:
+        with contextlib.suppress(OSError), connect(port) as client:
+            return all(client.text(f"delete probe:{x}") == "NOT_FOUND" for x in MARKERS)
+        return False
+
+    wait_until(accepts_writes, memcached.WAIT_SECONDS, f"port {port} accepts writes")
+
+
+def wait_for_return(servers: Servers) -> None:
+    if cluster := servers.cluster:
+        cluster.wait_until_whole()
+        wait_until(
+            lambda: all(cluster.statistic(x.name, "cache.suspended_members") == 0 for x in cluster),
+            memcached.WAIT_SECONDS,
+            "the node has its slots again",
+        )
+    for port in [*map(memcached.port_of, servers.nodes), *servers.ports]:
+        wait_until_serving(port)
+
+
+def store_markers(servers: Servers) -> None:
+    """With one address, all are stored through the node that will fail."""
+    for node in servers.nodes[: len(servers.ports)]:
+        with connect(memcached.port_of(node)) as client:
+            assert {client.set(key, "x") for key in MARKERS} == {"STORED"}
+
+
+def find_markers(servers: Servers) -> set[tuple[int, str]]:
+    result = set()
+    for i, port in enumerate(servers.ports):
+        with connect(port) as client:
+            result |= {(i, key) for key in MARKERS if client.get(key)}
+    return result
+
+
+def cache_again(process: Application) -> None:
+    end = time.monotonic() + GIVING_UP_SECONDS
+    while time.monotonic() < end and {process.ask(x, "old") for x in process.keys} != {"old"}:
+        time.sleep(0.2)
+
+
+def reconnect(process: Application) -> None:
+    """pymemcache skips all commands for a second after a connection has failed."""
+    wait_until(lambda: process.ask("ready", "again") == "again", memcached.WAIT_SECONDS, "a write")
+
+
+def run_fault(servers: Servers, fault: str) -> Outcome:
+    victim, seconds = servers.nodes[0], 0.0
+    resume = threading.Timer(PAUSE_SECONDS, victim.process.send_signal, [signal.SIGCONT])
+    with running_applications(servers.ports, runs_checks=False) as first:
+        with started_processes(servers.ports) as second:
+            store_markers(servers)
+            start = time.monotonic()
+            victim.process.send_signal(FAULTS[fault])
+            if fault == "pause":
+                resume.start()
+            else:
+                victim.wait()
+            if servers.fails_over():
+                wait_until_serving(memcached.port_of(servers.nodes[1]))
+                seconds = time.monotonic() - start
+                for_each(second, reconnect)
+            # A library without a timeout would wait here until the pause is over.
+            if fault != "pause":
+                for_each(first, cache_again)
+            for_each(second, Application.replace_all)
+    if fault == "pause":
+        resume.join()
+    else:
+        victim.start()
+    wait_for_return(servers)
+    with started_processes(servers.ports) as readers:
+        stale = {x.name: {key for key in x.keys if x.ask(key) == "old"} for x in readers}
+    return Outcome(stale, find_markers(servers), seconds)
