@@ -92,8 +92,8 @@ set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
 # Its largest read must end within the election timeout, or the leader is replaced.
 set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
-# Its libraries keep their default timeouts of about a second.
-set_tests_properties(process.memcached_clients PROPERTIES RUN_SERIAL ON)
+# Their libraries keep their default timeouts of about a second.
+set_tests_properties(process.memcached_clients process.memcached_faults PROPERTIES RUN_SERIAL ON)
 set_property(TEST process.archive_faults process.power_loss APPEND PROPERTY ENVIRONMENT COVEY_SEED=1)
 # Its six new nodes must join as one change, also on a machine that starts them slowly.
 set_property(TEST process.batches.doubling APPEND PROPERTY ENVIRONMENT COVEYD_MOVES_JOIN_WINDOW_MS=10000)

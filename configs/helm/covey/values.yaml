@@ -62,7 +62,7 @@ redis:
 memcached:
   enabled: false
   port: 11211
-  # A cache by default.
+  # A cache by default, for clients that use the Service. If they list the pods, give it `sharding: client`.
   keyspace: memcached
 
 dynamodb:
