@@ -180,6 +180,9 @@ void report_keyspaces(const core::epoch& epoch, keyspace_meters& meters,
     auto& meter = meters.of(core::keyspace_id(ks.name));
     auto total = *meter.total.lock();
     report_usage(total, meter, ks.quota, *row->mutable_usage());
+    // While it can evict keys, its size stays around the quota.
+    if (ks.evicts())
+      row->mutable_usage()->set_over_quota(meter.room.lock()->is_full());
     report_tables(ks, total, meter, out);
     if (ks.layout.may_split)
       report_splits(ks, *row);

@@ -91,6 +91,8 @@ void usage_exchange::adopt(const core::cluster_view& view,
     if (ks == nullptr)
       continue;
     auto& meter = node_->cluster.meters.of(x.keyspace);
+    auto room = ks->evicts() ? core::room_plan{*ks, x.data} : core::room_plan{};
+    std::swap(*meter.room.lock(), room);
     auto& [held, charge] = sizes_[x.keyspace];
     x.data = held.update(x.data, now_ms_);
     x.data.bytes = charge.update(x.data, ks->quota.max_mb);

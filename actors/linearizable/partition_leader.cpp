@@ -80,7 +80,9 @@ void apply_settings(const core::partition_settings& settings,
   context.may_expire = context.may_expire && settings.standby == 0;
   context.default_ttl_ms = settings.default_ttl_s * 1000;
   context.feed = settings.feed;
-  context.eviction = settings.eviction;
+  context.eviction.policy = settings.eviction.policy;
+  context.eviction.max_bytes = settings.eviction.max_bytes;
+  context.eviction.tracked_keys = settings.eviction.tracked_keys;
   context.split = settings.split;
 }
 
@@ -162,17 +164,19 @@ void partition_leader::renew_when_repaired() {
     raft_.renew_term();
 }
 
-bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
+bool partition_leader::has_chores(uint64_t date_ms, bool may_expire,
+                                  const core::eviction_limits& limits) const {
   if (*phase_ != phase::idle)
     return *phase_ != phase::lent;
   const auto* executor = work_->executor();
   // The other chores scan rows outside of operations, and would spoil the term.
   if (host_.damaged_spaces.count(space_) != 0)
     return executor != nullptr && executor->has_abandoned_work();
+  auto eviction = settings_.eviction;
+  eviction.limits = limits;
   return executor == nullptr || has_session_chores()
          || executor->has_chores(date_ms, may_expire && settings_.standby == 0,
-                                 settings_.feed, settings_.split,
-                                 settings_.eviction);
+                                 settings_.feed, settings_.split, eviction);
 }
 
 bool partition_leader::expects_hits(const leader_work::task& x) const {
@@ -183,7 +187,8 @@ bool partition_leader::expects_hits(const leader_work::task& x) const {
          && x.context.may_read_applied_rows && executor != nullptr
          && executor->may_read_applied_rows() && !executor->owes_chores()
          && (x.chores.value_or(0) == 0
-             || !has_chores(x.context.now_ms, x.context.may_expire));
+             || !has_chores(x.context.now_ms, x.context.may_expire,
+                            x.context.eviction.limits));
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
@@ -227,7 +232,8 @@ void partition_leader::start(std::vector<received_batch>& queue,
     chores = writes ? budget.chores : 0;
   if (batches.empty()
       && (chores.value_or(0) == 0
-          || !has_chores(context.now_ms, context.may_expire)))
+          || !has_chores(context.now_ms, context.may_expire,
+                         context.eviction.limits)))
     return;
   leader_work::task x{host_.store.rows().view(), context, budget.end_us, chores,
                       is_damaged};
@@ -307,6 +313,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   lock_waiters_.merge(work_->executor()->take_lock_waiters());
   splits_ = work_->executor()->report_splits();
   budget.activity.evictions += work_->executor()->take_evictions();
+  room_ = work_->executor()->claim_room();
   auto earlier_aborts = locks_.aborts;
   locks_ = work_->executor()->report_locks();
   budget.activity.aborts += locks_.aborts - earlier_aborts;
@@ -369,6 +376,9 @@ void partition_leader::execute(std::vector<received_batch>& queue,
     fence_index_ = raft_.group().entries.last_index();
   context.may_read_applied_rows = raft_.group().applied >= fence_index_;
   apply_settings(settings_, context);
+  // The limits are of an older epoch, whose quota may have been lower.
+  if (settings.eviction.max_bytes != settings_.eviction.max_bytes)
+    context.eviction.limits = {};
   context.reads_ahead = copied_rows_.is_running();
   needs_long_run_ = needs_long_run_ && !queue.empty();
   // A leader that cannot run its operation must not hold up the others.

@@ -88,6 +88,9 @@ public:
   const core::lock_report& locks() const {
     return locks_;
   }
+  const std::optional<core::room_claim>& room() const {
+    return room_;
+  }
   const std::vector<core::part_header>& overdue_parts() const {
     return overdue_parts_;
   }
@@ -108,7 +111,8 @@ public:
   /// Whether `execute` would make progress on the queue or an open entry.
   bool has_work(const std::vector<received_batch>& queue,
                 const turn_budget& budget) const;
-  bool has_chores(uint64_t date_ms, bool may_expire) const;
+  bool has_chores(uint64_t date_ms, bool may_expire,
+                  const core::eviction_limits& limits) const;
 
   /// Proposes `settings` if their epoch is newer than that of the logged ones.
   /// Then runs queued batches and chores, and proposes the effects as one
@@ -178,6 +182,7 @@ private:
   uint64_t spoiled_us_ = 0;
   core::split_report splits_;
   core::lock_report locks_;
+  std::optional<core::room_claim> room_;
   std::vector<core::part_header> overdue_parts_;
   uint64_t next_expiry_ms_ = 0;
   std::deque<held_response> held_;

@@ -45,8 +45,13 @@ public:
   }
   /// Whether another turn would make progress.
   bool has_work(const turn_budget& budget) const;
-  bool has_chores(uint64_t date_ms, bool may_expire) const {
-    return leader_ ? leader_->has_chores(date_ms, may_expire) : is_serving();
+  bool has_chores(uint64_t date_ms, bool may_expire,
+                  const core::eviction_limits& limits) const {
+    return leader_ ? leader_->has_chores(date_ms, may_expire, limits)
+                   : is_serving();
+  }
+  std::optional<core::room_claim> room() const {
+    return leader_ ? leader_->room() : std::nullopt;
   }
   uint64_t expiry_lag_ms(uint64_t date_ms) const {
     return leader_ ? leader_->expiry_lag_ms(date_ms) : 0;

@@ -35,6 +35,16 @@ bool lags_behind(const core::raft::node& raft, core::raft::voter_id id) {
          || i->second.match() < raft.group().entries.last_index();
 }
 
+/// The part of the eviction settings that is not logged.
+core::eviction_settings room_of(const core::placed_keyspace& ks,
+                                const core::partition_id& id,
+                                const node_conditions& now) {
+  core::eviction_settings result;
+  if (ks.evicts() && now.quotas != nullptr)
+    now.quotas->add_room(ks, id.index, result);
+  return result;
+}
+
 core::execution_context context_of(const core::placed_keyspace& ks,
                                    const core::partition_id& id,
                                    const replica_set_options& options,
@@ -55,6 +65,7 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   result.limits = options.limits;
   result.limits.key_bytes = core::key_limit(
     result.limits.key_bytes, ks, now.features.has(core::feature::long_keys));
+  result.eviction = room_of(ks, id, now);
   if (now.quotas != nullptr) {
     result.over_quota = now.quotas->size_rejections(ks);
     result.is_far_over_quota
@@ -348,7 +359,8 @@ uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
     if (!group.entries.config().has_quorum(is_alive))
       raft.wake();
     if (x.replica->has_batches()
-        || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
+        || x.replica->has_chores(now.date_ms, trusts_clock(x, now),
+                                 room_of(*keyspace_of(id), id, now).limits))
       dirty_.insert(id);
   } else if (raft.leader_id() != 0) {
     // The leader's voter id may have been replaced, or its member removed.
@@ -700,6 +712,7 @@ std::vector<replica_report> replica_set::report() const {
     if (store_.settings().of(row.space).epoch < x.epoch)
       row.splits.stale_load = {};
     row.locks = x.replica->locks();
+    row.room = x.replica->room();
     row.overdue_parts = x.replica->overdue_parts();
     row.is_reconfiguring
       = config.is_joint() || config.epoch < group.wanted.epoch;

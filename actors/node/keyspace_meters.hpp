@@ -4,7 +4,7 @@
 
 #include "covey/actors/node/guarded.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
-#include "covey/core/usage/keyspace_usage.hpp"
+#include "covey/core/usage/room_plan.hpp"
 
 #include <atomic>
 #include <map>
@@ -53,6 +53,8 @@ struct keyspace_meter : usage_meter {
   guarded<core::data_count> local;
   /// Of the cluster.
   guarded<core::keyspace_usage> total;
+  /// Follows from the total, if the keyspace evicts keys.
+  guarded<core::room_plan> room;
   /// By ID. The usage exchange removes those of deleted tables.
   guarded<std::map<uint32_t, std::shared_ptr<usage_meter>>> tables;
 
@@ -70,6 +72,7 @@ struct keyspace_meter : usage_meter {
     tables.lock()->clear();
     *local.lock() = {};
     *total.lock() = {};
+    *room.lock() = {};
     total_bytes = 0;
   }
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/eviction_policy.hpp"
 #include "covey/core/linearizable/transactions/lock_report.hpp"
 #include "covey/core/linearizable/transactions/transaction_step.hpp"
 
@@ -37,6 +38,7 @@ struct replica_report {
   std::vector<follower_report> followers;
   core::split_report splits;
   core::lock_report locks;
+  std::optional<core::room_claim> room;
   /// Parts of transactions that their gateways have not finished in time.
   std::vector<core::part_header> overdue_parts;
 };

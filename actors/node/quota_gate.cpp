@@ -57,6 +57,13 @@ bool quota_gate::is_far_over(const core::placed_keyspace& ks) {
   return core::is_far_over_quota(meter(ks.id).total_bytes, ks.quota.max_mb);
 }
 
+void quota_gate::add_room(const core::placed_keyspace& ks, uint32_t partition,
+                          core::eviction_settings& out) {
+  auto& x = meter(ks.id);
+  out.limits = x.room.lock()->limits_of(ks, partition);
+  out.refusals = &x.size_rejections;
+}
+
 std::string over_rate_text(const core::keyspace& ks) {
   return "keyspace " + ks.name + " exceeds its quota of "
          + std::to_string(ks.quota.max_rate)

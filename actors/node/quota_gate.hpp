@@ -25,6 +25,9 @@ public:
   std::atomic<uint64_t>* size_rejections(const core::placed_keyspace& ks);
   /// As in core::is_far_over_quota.
   bool is_far_over(const core::placed_keyspace& ks);
+  /// Sets the part of `out` that is not logged. `ks` evicts keys.
+  void add_room(const core::placed_keyspace& ks, uint32_t partition,
+                core::eviction_settings& out);
 
 private:
   keyspace_meter& meter(uint32_t keyspace);

@@ -106,8 +106,11 @@ void usage_counter_state::count_stored(uint64_t now_ms) {
       read(replica, x);
       x.read_ms = now_ms;
     }
-    if (x.size && has_published_range(*ks, replica.partition, x.bounds))
-      published.push_back(&x);
+    if (!x.size || !has_published_range(*ks, replica.partition, x.bounds))
+      continue;
+    published.push_back(&x);
+    if (replica.room)
+      counts[ks->id].claims[replica.partition] = *replica.room;
   }
   for (const auto* x : published)
     counts[x->keyspace].partitions.push_back(size_of(*x));

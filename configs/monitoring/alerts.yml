@@ -347,10 +347,12 @@ groups:
             Delete data, or raise the quota with 'covey keyspace alter NAME --max-mb N'.
           runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
 
+      # A keyspace that evicts keys stays around its quota, so it counts only while it refuses writes.
       - alert: CoveyKeyspaceOverQuota
         expr: >-
           max by (cluster, keyspace) (
-            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0)
+            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0 unless (covey_keyspace_evicts == 1
+              unless ignoring (quota) rate(covey_keyspace_quota_rejections_total{quota="size"}[2m]) > 0))
             * on (job, instance) group_left (cluster) covey_node_info) >= 1
         for: 2m
         labels: {severity: page}

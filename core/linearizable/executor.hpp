@@ -69,6 +69,9 @@ public:
   uint64_t take_evictions() {
     return evictor_.take_count();
   }
+  std::optional<room_claim> claim_room() const {
+    return evictor_.claim();
+  }
 
   bool is_entry_full() const {
     return rows_.open_bytes() >= options_.batch_bytes;
@@ -132,7 +135,7 @@ private:
   retry_memory retries_;
   session_sweeper sessions_{rows_, options_.request_retention_ms, now_ms()};
   row_sweeper sweeper_;
-  evictor evictor_{rows_, sweeper_};
+  evictor evictor_{rows_, sweeper_, options_.now_us};
   partition_splits splits_;
   participant transactions_;
   operation_runner runner_;

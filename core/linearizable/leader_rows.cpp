@@ -66,11 +66,14 @@ void leader_rows::mark_open(row x) {
 
 inline void
 leader_rows::before_change(std::string_view key,
-                           const std::optional<std::string>& value) const {
+                           const std::optional<std::string>& value) {
   if (observer_)
     observer_(key, value);
-  if (notes_.size != nullptr)
-    notes_.size->note(key, value);
+  if (notes_.size == nullptr)
+    return;
+  notes_.size->note(key, value);
+  if (value && key.front() == row_key::all_data.front())
+    fresh.add(key.size() + value->size());
 }
 
 void leader_rows::put(std::string_view key, std::optional<std::string> value) {

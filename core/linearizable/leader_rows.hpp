@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/applied_view.hpp"
+#include "covey/core/linearizable/eviction/recent_writes.hpp"
 #include "covey/core/linearizable/feed/feed_log.hpp"
 #include "covey/core/linearizable/snapshot_pins.hpp"
 #include "covey/core/raft/log.hpp"
@@ -56,6 +57,8 @@ public:
   void set_totals(const partition_totals& x) {
     if (x.generation != totals_.generation)
       plain_reads.block();
+    if (notes_.size != nullptr)
+      fresh.end_operation(totals_.counter);
     totals_ = x;
     totals_changed_ = true;
   }
@@ -110,6 +113,8 @@ public:
 
   /// While it is open, operations see only the applied rows.
   applied_view plain_reads;
+  /// Is kept up to date only while the keyspace evicts keys.
+  recent_writes fresh;
 
 private:
   using row = row_layer::change_map::iterator;
@@ -131,7 +136,7 @@ private:
   /// The open entry may grow to `limit` bytes.
   void preserve_for_pins(database& db, size_t limit);
   void before_change(std::string_view key,
-                     const std::optional<std::string>& value) const;
+                     const std::optional<std::string>& value);
   void mark_open(row x);
   void note_garbage(std::string_view prefix);
 

@@ -16,10 +16,8 @@ constexpr unsigned settings_flag_ordered = 2;
 constexpr unsigned settings_flag_standby = 2;
 constexpr unsigned settings_flag_evicts = 4;
 
-/// Each partition gets the share of its slots.
 eviction_settings eviction_of(const keyspace& ks, uint32_t partition) {
-  // The keyspace stays just below its quota, so that it is not reported as
-  // full.
+  // Only leaders of release 0.5.0 evict at the share that follows from this.
   constexpr uint64_t usable_bytes_per_mb = (1 << 20) * 98 / 100;
   constexpr uint64_t tracked_keys_per_mb = 16 << 10;
   constexpr uint64_t max_tracked_keys = 4 << 20;

@@ -55,6 +55,23 @@ void read_table_usage(byte_reader& in, keyspace_usage& row) {
   }
 }
 
+void write_claims(byte_writer& out, const data_count& x) {
+  out.varint(x.claims.size());
+  for (const auto& [partition, claim] : x.claims) {
+    out.u32(partition);
+    out.varint(claim.bytes);
+    out.varint(claim.used_bytes);
+    out.varint(claim.fixed_bytes);
+  }
+}
+
+void read_claims(byte_reader& in, data_count& x) {
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto& claim = x.claims[in.u32()];
+    claim = {in.varint(), in.varint(), in.varint()};
+  }
+}
+
 } // namespace
 
 void data_count::add(const data_count& x) {
@@ -97,6 +114,8 @@ std::string encode_usage(const usage_list& x) {
     out.varint(row.data.garbage_bytes);
   for (const auto& row : x)
     write_table_usage(out, row);
+  for (const auto& row : x)
+    write_claims(out, row.data);
   return result;
 }
 
@@ -123,6 +142,10 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
   if (in.ok() && in.remaining() > 0)
     for (auto& row : result)
       read_table_usage(in, row);
+  // Release 0.5.0 ends here.
+  if (in.ok() && in.remaining() > 0)
+    for (auto& row : result)
+      read_claims(in, row.data);
   if (!in.ok())
     return std::nullopt;
   return result;

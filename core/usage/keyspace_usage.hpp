@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/eviction_policy.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -51,6 +53,9 @@ struct data_count {
   uint64_t garbage_bytes = 0;
   /// Of a total: the tables that exist, in the order of their names.
   std::vector<table_size> tables{};
+  /// Of a keyspace that evicts keys, by partition. A member has those of the
+  /// partitions that it leads. A total has all that are known, for `layout`.
+  std::map<uint32_t, room_claim> claims{};
 
   /// Adds the count of other slots, or of another copy.
   void add(const data_count& x);

@@ -93,6 +93,19 @@ total_of_tables(const keyspace& ks,
   return result;
 }
 
+/// What the leader claims, or else what the replicas store. Either may be out
+/// of date, and too high a size would evict keys while there is room.
+room_claim claim_of_partition(uint32_t id, uint64_t stored_bytes,
+                              const count_list& counts, uint64_t layout) {
+  room_claim result{stored_bytes};
+  for (const auto* count : counts)
+    if (auto i = count->claims.find(id);
+        i != count->claims.end() && count->layout == layout)
+      result = {std::min(result.bytes, i->second.bytes), i->second.used_bytes,
+                i->second.fixed_bytes};
+  return result;
+}
+
 data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
   std::unordered_map<uint32_t, replica_sizes> replicas;
   for (const auto* count : counts)
@@ -100,6 +113,7 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
       for (const auto& x : count->partitions)
         replicas[x.id].push_back(&x);
   data_count result{0, 0, 0, true};
+  result.layout = layout_version(ks);
   if (ks.layout.is_ordered)
     result.tables = total_of_tables(ks, replicas);
   for (const auto& range : partition_ranges(ks)) {
@@ -109,6 +123,9 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
       continue;
     result.keys += median->keys;
     result.bytes += median->bytes;
+    if (ks.evicts())
+      result.claims[range.id]
+        = claim_of_partition(range.id, median->bytes, counts, result.layout);
   }
   return result;
 }

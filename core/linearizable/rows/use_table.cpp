@@ -34,7 +34,7 @@ uint64_t use_table::recent_uses(const cell& x, const partition_totals& now) {
 }
 
 uint64_t use_table::rank(uint64_t uses, uint64_t age) const {
-  return is_by_frequency_ ? (max_counted_uses - uses) << time_bits | age : age;
+  return is_by_frequency_ ? (max_counted_uses - uses) << age_bits | age : age;
 }
 
 use_table::cell* use_table::set_of(uint64_t hash) const {
@@ -63,17 +63,24 @@ void use_table::note(std::string_view key, const partition_totals& now) {
                            return rank_of(a) < rank_of(b);
                          });
   x->used_at = now.counter;
+  x->period = period;
   x->uses = std::min(uses + 1, max_counted_uses);
   x->fingerprint = hash;
 }
 
 uint64_t use_table::idleness(std::string_view key, const key_head& head,
                              const partition_totals& now) const {
-  auto age = age_of(head.version.counter, now);
+  auto age
+    = (now.counter - head.version.counter) & ((uint64_t{1} << age_bits) - 1);
   const auto* x = find(hash64(key));
   return x == nullptr
            ? rank(0, age)
            : rank(recent_uses(*x, now), std::min(age, age_of(x->used_at, now)));
+}
+
+bool use_table::is_in_use(std::string_view key) const {
+  const auto* x = find(hash64(key));
+  return x != nullptr && static_cast<uint8_t>(period - x->period) <= 1;
 }
 
 } // namespace covey::core

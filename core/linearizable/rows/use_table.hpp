@@ -23,13 +23,21 @@ public:
   /// The key with the highest result should be evicted first.
   uint64_t idleness(std::string_view key, const key_head& head,
                     const partition_totals& now) const;
+  /// Whether the key was used in the current period or in the one before.
+  /// Creating a key is no use.
+  bool is_in_use(std::string_view key) const;
+
+  /// The number of the current period of real time. It wraps around.
+  uint8_t period = 0;
 
 private:
   static constexpr size_t ways = 4;
-  static constexpr unsigned time_bits = 40;
+  static constexpr unsigned time_bits = 32;
+  static constexpr unsigned age_bits = 40;
 
   struct cell {
     uint64_t used_at : time_bits;
+    uint64_t period : 8;
     /// 0: the cell is free.
     uint64_t uses : 8;
     uint64_t fingerprint : 16;

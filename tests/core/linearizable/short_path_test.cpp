@@ -154,7 +154,7 @@ CAF_TEST(a pipeline leaves nothing of a failure in later results) {
   command_list x{command_mode::pipeline,
                  {},
                  {{"set", "k", "v"},
-                  {"get", std::string(context.limits.key_bytes + 1, 'k')},
+                  {"set", std::string(context.limits.key_bytes + 1, 'k'), "v"},
                   {"get", "k"}}};
   auto result = run(x);
   CAF_CHECK(result.status == operation_status::ok && !result.version);
@@ -181,7 +181,7 @@ CAF_TEST(a key is located again after a flush or a scan) {
 
 CAF_TEST(the next operation checks the same key again) {
   call({"get", "key"});
-  context.limits.key_bytes = 2;
+  context.end_slot = context.slot_for("key");
   CAF_CHECK(call({"get", "key"}).is_error());
 }
 

@@ -25,6 +25,20 @@ tests:
         exp_samples: [{labels: '{alertname="CoveyKeyspaceOverQuota",cluster="a",keyspace="shop"}', value: 1}]
       - {expr: *firing, eval_time: 60m}
 
+  - name: an evicting keyspace at its quota pages only while it refuses writes
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="a"}', values: 1x40}
+      - {series: 'covey_keyspace_bytes{instance="n1",keyspace="shop"}', values: 101x40}
+      - {series: 'covey_keyspace_quota_bytes{instance="n1",keyspace="shop"}', values: 100x40}
+      - {series: 'covey_keyspace_evicts{instance="n1",keyspace="shop"}', values: 1x40}
+      - {series: 'covey_keyspace_quota_rejections_total{instance="n1",keyspace="shop",quota="size"}', values: 0x20 0+60x19}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 20m}
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="CoveyKeyspaceOverQuota",cluster="a",keyspace="shop"}', value: 1}]
+
   - name: only sustained rejections by a rate quota count as throttling
     interval: 1m
     input_series:

@@ -45,9 +45,9 @@ class EvictionTest(RedisCase):
         for key in HOT_KEYS:
             client.set(key, "hot")
         self.write(client, "first", 4000)
+        wait_until(lambda: client.dbsize() < 1050, WAIT_SECONDS, "eviction has caught up")
         self.assertEqual(client.exists("hash") + client.exists("first0"), 0)
         self.assertGreater([*map(client.get, HOT_KEYS)].count("hot"), len(HOT_KEYS) // 2)
-        wait_until(lambda: client.dbsize() < 1050, WAIT_SECONDS, "eviction has caught up")
         wait_until(
             lambda: 0.9 < client.info()["used_memory"] / (1 << 20) < 1,
             WAIT_SECONDS,
@@ -58,7 +58,40 @@ class EvictionTest(RedisCase):
         client = self.client_of(ports["n2"])
         self.assertEqual(set(client.scan_iter(count=1000)), keys)
         self.write(client, "second", 2000)
-        self.assertIn(client.dbsize(), range(900, 1100))
+        wait_until(lambda: client.dbsize() in range(900, 1100), WAIT_SECONDS, "it is full again")
+
+    def test_uneven_partitions_share_the_quota(self) -> None:
+        options = {"partitions": 4, "max-mb": 4}
+        _, ports = self.start_redis(3, keyspace("volatile-lru", **options))
+        client = self.client_of(ports["n1"])
+
+        def is_filled(low: float, high: float) -> bool:
+            return bool(low < client.info()["used_memory"] / (4 << 20) <= high)
+
+        for _ in range(25):
+            client.rpush("{b}queue", *[VALUE] * 100)
+        wait_until(lambda: is_filled(0.55, 0.7), WAIT_SECONDS, "the queue is counted")
+        locks = [f"lock{i}" for i in range(100)]
+        self.assertTrue(all(client.set(x, "held", nx=True, ex=600) for x in locks))
+        self.assertEqual(client.exists(*locks), len(locks))
+        self.write(client, "{c}cached", 4000, ex=3600)
+        wait_until(lambda: client.dbsize() < 1800, WAIT_SECONDS, "the cache has shrunk")
+        wait_until(lambda: is_filled(0.95, 1), WAIT_SECONDS, "the quota is used")
+        others = [x for x in locks if client.cluster("keyslot", x) // 4096 != 1]
+        self.assertEqual(client.exists(*others), len(others))
+        self.assertEqual(client.llen("{b}queue"), 2500)
+
+    def test_a_full_keyspace_refuses_a_lock_that_it_could_not_keep(self) -> None:
+        _, ports = self.start_redis(1, keyspace("volatile-lru"))
+        client = self.client_of(ports["n1"])
+        client.rpush("queue", *[VALUE] * 1020)
+        replies = {
+            x: reply_or_error(client, "SET", x, "held", "NX", "EX", 600)
+            for x in (f"lock{i}" for i in range(300))
+        }
+        granted = [x for x, reply in replies.items() if "quota" not in str(reply)]
+        self.assertIn(len(granted), range(1, 300))
+        self.assertEqual(client.exists(*granted), len(granted))
 
     def test_only_keys_with_a_ttl_go_until_the_policy_changes(self) -> None:
         events = {"redis.notify-keyspace-events": "Ee"}

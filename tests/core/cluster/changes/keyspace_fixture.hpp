@@ -65,6 +65,7 @@ public:
       context.split = settings_of(ks(), id, now.id).split;
       context.feed = ks().feed;
       context.eviction = settings_of(ks(), id, now.id).eviction;
+      context.eviction.limits = limits_alone(uint64_t{ks().quota.max_mb} << 20);
     }
     return {};
   }
