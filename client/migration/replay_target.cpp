@@ -3,6 +3,7 @@
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/retries.hpp"
 #include "covey/client/common/wall_clock.hpp"
+#include "covey/core/redis/migration/key_pager.hpp"
 
 #include <algorithm>
 
@@ -459,7 +460,10 @@ bool replay_target::release_expiry(const keyspace& in) {
     // With several partitions, the keys of a script must be in one slot.
     std::map<uint16_t, redis_command> groups;
     for (const auto& key : keys)
-      groups[in.is_partitioned ? core::slot_of(key, true) : 0].push_back(key);
+      if (core::migration::is_staging_key(key))
+        port.require(in.port_database, {{"DEL", key}});
+      else
+        groups[in.is_partitioned ? core::slot_of(key, true) : 0].push_back(key);
     std::vector<redis_command> scripts;
     for (auto& [slot, x] : groups) {
       x.insert(x.begin(), {"EVAL", release_script, std::to_string(x.size())});

@@ -43,18 +43,19 @@ void scan_link::subscribe() {
 }
 
 void scan_link::copy(uint64_t database, const key_list& keys, bool is_scanned) {
-  auto lose = [&](const std::string& key, const char* why) {
-    report_.lose("covey: key '" + key + "' was not stored: " + why + '.');
-  };
   key_reader reader{context_, *this, database};
-  auto too_large = reader.read(keys, [&](key_sample sample) {
+  auto large = reader.read(keys, [&](key_sample sample) {
+    for (const auto& key : sample.keys)
+      large_.cancel(database, key);
     // The offsets only number the writes.
     auto offset = target_.last_applied(shard_);
     core::migration::write_batch batch;
     for (size_t i = 0; i < sample.keys.size(); ++i) {
       const auto& key = sample.keys[i];
       if (key == core::migration::marker_key) {
-        lose(key, "the import needs this name for its marker");
+        report_.lose(
+          "covey: key '" + key
+          + "' was not stored: the import needs this name for its marker.");
         continue;
       }
       auto& x = batch.writes[database].emplace_back(
@@ -64,8 +65,9 @@ void scan_link::copy(uint64_t database, const key_list& keys, bool is_scanned) {
     }
     target_.apply(std::move(batch), shard_);
   });
-  for (const auto& key : too_large)
-    lose(key, "it is too large to copy without PSYNC");
+  for (const auto& key : large)
+    if (key != core::migration::marker_key)
+      large_.add(database, key, is_scanned);
 }
 
 void scan_link::copy_database(uint64_t database, bool may_have_surplus) {
@@ -95,6 +97,7 @@ void scan_link::synchronize() {
       "the source " + name()
       + " has restarted, or the copy was not made from it with SCAN. Add "
         "--resync to replace the copy with its keys");
+  large_.clear();
   subscribe();
   // A database may have got its first key before the subscription.
   inspect();
@@ -109,6 +112,7 @@ void scan_link::synchronize() {
   for (auto database : source.databases)
     if (!context_.map.is_skipped(database))
       copy_database(database, state.is_scanned());
+  finish_copies();
   if (is_open() && report_.ok())
     target_.follow(shard_, source.run_id,
                    core::migration::scan_prefix + source.replication_id, {});
@@ -122,6 +126,8 @@ void scan_link::ping() {
 void scan_link::copy_changes(std::chrono::milliseconds wait,
                              std::set<std::string>& unchanged) {
   std::map<uint64_t, std::set<std::string>> changed;
+  if (!large_.has_finished(UINT64_MAX))
+    wait = {};
   for (size_t i = 0, keys = 0; i < max_notifications && keys < max_changed_keys;
        ++i) {
     auto message = connection_.next_reply(std::exchange(wait, {}));
@@ -140,9 +146,20 @@ void scan_link::copy_changes(std::chrono::milliseconds wait,
   }
   for (const auto& [database, keys] : changed)
     copy(database, {keys.begin(), keys.end()}, false);
+  large_.step();
   // Without replies, an idle subscription would time out.
   if (watch_source())
     ping();
+}
+
+void scan_link::finish_copies() {
+  for (auto ticket = large_.last_ticket();
+       !large_.has_finished(ticket) && is_open() && report_.ok();) {
+    poll({});
+    context_.serve_others(*this);
+    if (report_.is_progress_due())
+      report_.show_progress("copying large keys in pages");
+  }
 }
 
 void scan_link::poll(std::chrono::milliseconds wait) {
@@ -151,6 +168,8 @@ void scan_link::poll(std::chrono::milliseconds wait) {
 }
 
 void scan_link::advance_to(uint64_t, std::set<std::string>& keys) {
+  for (auto i = keys.begin(); i != keys.end();)
+    i = large_.has(*i) ? keys.erase(i) : std::next(i);
   ping();
   for (auto awaited = pings_; pongs_ < awaited && is_open() && report_.ok();) {
     copy_changes(redis_connection::wait_slice, keys);

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/client/migration/key_reader.hpp"
+#include "covey/client/migration/large_copies.hpp"
 
 namespace covey::client {
 
@@ -20,16 +20,19 @@ public:
 
 private:
   void synchronize() override;
+  void finish_copies() override;
   void subscribe();
   void copy_database(uint64_t database, bool may_have_surplus);
-  /// Gives the keys the state that they now have on the source.
+  /// Gives the keys the state that they now have on the source. Large keys
+  /// are only queued.
   void copy(uint64_t database, const key_list& keys, bool is_scanned);
   /// Reads a bounded number of notifications, copies their keys, and removes
-  /// these from `unchanged`.
+  /// these from `unchanged`. Then copies a page of a large key.
   void copy_changes(std::chrono::milliseconds wait,
                     std::set<std::string>& unchanged);
   void ping();
 
+  large_copies large_{context_, *this, shard_};
   /// The reply to a PING follows the notifications of all earlier writes.
   uint64_t pings_ = 0;
   uint64_t pongs_ = 0;

@@ -142,6 +142,7 @@ void source_link::catch_up() {
     inspect();
     std::set<std::string> none;
     advance_to(status_.offset.value_or(0), none);
+    finish_copies();
     return is_open();
   });
 }

@@ -82,6 +82,8 @@ protected:
   /// Brings a new connection to the point where `poll` can follow, or closes
   /// it.
   virtual void synchronize() = 0;
+  /// Completes the copies of large keys that `advance_to` has only begun.
+  virtual void finish_copies() {}
   /// Why the link would harm the source now; empty if it would not.
   virtual std::string harm_to_source() {
     return {};

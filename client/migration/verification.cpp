@@ -31,9 +31,91 @@ verification::differences(source_link& link, const key_sample& sample) {
   return result;
 }
 
+std::string verification::check(source_link& link, key_reader& reader,
+                                const std::string& key,
+                                const std::vector<redis_command>& checks) {
+  auto source = reader.read_atomically(key, checks);
+  if (!source)
+    return {};
+  std::set<std::string> comparable{key};
+  link.advance_to(source->offset, comparable);
+  if (comparable.empty())
+    return {};
+  auto commands = checks;
+  commands.push_back({"PEXPIRETIME", key});
+  auto copy = context_.target.port.run(port_database_, commands);
+  if (copy.empty())
+    return {};
+  auto expiry = copy.back().number;
+  for (size_t i = 0; i < checks.size(); ++i)
+    if (!core::migration::same_replies(checks[i], source->replies[i], copy[i]))
+      return expiry == -2 ? "it is missing in covey" : "the values differ";
+  return expiry == -2
+             || core::migration::same_expiry(
+               source->expires_at_ms,
+               static_cast<uint64_t>(std::max<int64_t>(expiry, 0)))
+           ? ""
+           : "the expiry times differ";
+}
+
+std::string verification::large_difference(source_link& link,
+                                           key_reader& reader,
+                                           const std::string& key,
+                                           std::string& failure) {
+  auto sizes = reader.measure({key});
+  if (sizes.empty())
+    return {};
+  const auto& type = sizes.front().type;
+  auto pager = core::migration::make_key_pager(key, sizes.front(), key);
+  if (!pager && type != "none") {
+    failure = "its type '" + type + "' cannot be read in pages";
+    return {};
+  }
+  std::vector<redis_command> checks{{"TYPE", key}};
+  if (pager)
+    checks.push_back(core::migration::length_command(type, key));
+  while (reader.ok()) {
+    // A read can expire something, which the source reports only afterwards.
+    if (!checks.empty() && !check(link, reader, key, checks).empty())
+      if (auto why = check(link, reader, key, checks); !why.empty())
+        return why;
+    if (!pager || pager->request().empty())
+      break;
+    auto page = reader.next_page(*pager);
+    if (!page) {
+      failure = pager->error;
+      break;
+    }
+    checks = std::move(page->checks);
+    link.poll({});
+    context_.serve_others(link);
+    if (context_.report.is_progress_due())
+      context_.report.show_progress("comparing a large key in pages");
+  }
+  return {};
+}
+
+void verification::compare_large_key(source_link& link, key_reader& reader,
+                                     const std::string& key) {
+  // A pass also fails if the key is replaced during it.
+  constexpr int max_passes = 3;
+  std::string failure;
+  for (int i = 0; i < max_passes; ++i) {
+    failure.clear();
+    auto why = large_difference(link, reader, key, failure);
+    if (!why.empty() && reader.ok())
+      note(total.different, key, "differs: " + why);
+    if (failure.empty()) {
+      ++total.compared;
+      return;
+    }
+  }
+  note(total.too_large, key, "is too large to compare: " + failure);
+}
+
 void verification::compare_page(source_link& link, key_reader& reader,
                                 const key_list& keys) {
-  auto too_large = reader.read(keys, [&](const key_sample& sample) {
+  auto large = reader.read(keys, [&](const key_sample& sample) {
     total.compared += sample.keys.size();
     // A cluster cannot read several slots atomically, so a key may have changed
     // before the group's offset.
@@ -43,8 +125,8 @@ void verification::compare_page(source_link& link, key_reader& reader,
           if (reader.ok())
             note(total.different, key, what);
   });
-  for (const auto& key : too_large)
-    note(total.too_large, key, "is too large to compare");
+  for (const auto& key : large)
+    compare_large_key(link, reader, key);
   link.poll({});
   if (context_.report.is_progress_due())
     context_.report.show_progress(std::to_string(total.compared)

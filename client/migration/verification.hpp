@@ -13,7 +13,7 @@ public:
   struct counts {
     uint64_t compared = 0;
     uint64_t different = 0;
-    /// Keys that DUMP cannot return.
+    /// Keys that neither DUMP nor pages can read.
     uint64_t too_large = 0;
   };
 
@@ -30,6 +30,17 @@ private:
   bool compare_databases(source_link& link);
   void compare_page(source_link& link, key_reader& reader,
                     const key_list& keys);
+  /// Compares each page at its own offset, so the key may change meanwhile.
+  void compare_large_key(source_link& link, key_reader& reader,
+                         const std::string& key);
+  /// Makes one pass. Returns how the key differs, or else sets `failure` if the
+  /// pass did not reach the end.
+  std::string large_difference(source_link& link, key_reader& reader,
+                               const std::string& key, std::string& failure);
+  /// A clause that says how the replies to `checks` differ; or empty.
+  std::string check(source_link& link, key_reader& reader,
+                    const std::string& key,
+                    const std::vector<redis_command>& checks);
   /// For each key that differs, a clause that says how.
   std::map<std::string, std::string> differences(source_link& link,
                                                  const key_sample& sample);

@@ -2,6 +2,8 @@
 
 #include "covey/core/base/text.hpp"
 
+#include <utility>
+
 namespace covey::core::migration {
 
 namespace {

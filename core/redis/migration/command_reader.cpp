@@ -1,5 +1,7 @@
 #include "covey/core/redis/migration/command_reader.hpp"
 
+#include <utility>
+
 namespace covey::core::migration {
 
 namespace {

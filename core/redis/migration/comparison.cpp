@@ -54,6 +54,13 @@ std::optional<std::string> comparable_value(const std::string& payload) {
 
 } // namespace
 
+bool same_expiry(uint64_t source_ms, uint64_t copy_ms) {
+  auto wanted = released_expiry(held_expiry(source_ms));
+  auto found = released_expiry(copy_ms);
+  return std::max(wanted, found) - std::min(wanted, found)
+         <= expiry_tolerance_ms;
+}
+
 std::string difference(const dumped_key& source, const dumped_key& copy,
                        uint64_t now_ms) {
   auto expiry = released_expiry(copy.expires_at_ms);
@@ -67,8 +74,7 @@ std::string difference(const dumped_key& source, const dumped_key& copy,
   auto value = comparable_value(*source.payload);
   if (!value || value != comparable_value(*copy.payload))
     return "the values differ";
-  auto wanted = released_expiry(held_expiry(source.expires_at_ms));
-  if (std::max(wanted, expiry) - std::min(wanted, expiry) > expiry_tolerance_ms)
+  if (!same_expiry(source.expires_at_ms, copy.expires_at_ms))
     return "the expiry times differ";
   return {};
 }

@@ -18,6 +18,9 @@ struct dumped_key {
 /// Redis 6 has no command that returns an exact expiry time.
 inline constexpr uint64_t expiry_tolerance_ms = 2000;
 
+/// Whether the held expiry time `copy_ms` stands for `source_ms`.
+bool same_expiry(uint64_t source_ms, uint64_t copy_ms);
+
 /// How `copy`, whose expiry is held, differs from `source`, which was read at
 /// `now_ms`; empty if it does not. Leaves out what also differs between Redis
 /// and its replicas: the encoding, and the times and read counters of consumer

@@ -22,8 +22,12 @@ std::optional<changed_key> parse_notification(std::string_view channel,
     std::string{kind == "__keyspace@" ? channel.substr(end + 3) : message}};
 }
 
+std::string title_of_copy(const std::string& key) {
+  return "the copy of '" + key + "'";
+}
+
 replayed_write copying_write(const std::string& key, dumped_key state) {
-  replayed_write result{0, "the copy of '" + key + "'", {}};
+  replayed_write result{0, title_of_copy(key), {}};
   result.is_deletion = !state.payload;
   result.effect = translate(
     state.payload ? command{"RESTORE", key, std::to_string(state.expires_at_ms),

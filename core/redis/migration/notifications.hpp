@@ -18,6 +18,8 @@ struct changed_key {
 std::optional<changed_key> parse_notification(std::string_view channel,
                                               std::string_view message);
 
+/// For `replayed_write::title`.
+std::string title_of_copy(const std::string& key);
 /// The write that gives `key` the state that was read from the source.
 replayed_write copying_write(const std::string& key, dumped_key state);
 

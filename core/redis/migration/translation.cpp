@@ -179,6 +179,18 @@ uint64_t released_expiry(uint64_t at_ms) {
            : at_ms;
 }
 
+command with_fields(command head, const std::vector<std::string>& fields) {
+  head.insert(head.end(), {"FIELDS", std::to_string(fields.size())});
+  head.insert(head.end(), fields.begin(), fields.end());
+  return head;
+}
+
+command field_expiry_command(const std::string& key, uint64_t at_ms,
+                             const std::vector<std::string>& fields) {
+  return with_fields({"HPEXPIREAT", key, std::to_string(held_expiry(at_ms))},
+                     fields);
+}
+
 translation translate(command x, uint64_t now_ms) {
   static const std::map<std::string_view, std::string_view> expiry_units{
     {"expire", "ex"},

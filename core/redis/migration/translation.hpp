@@ -20,6 +20,12 @@ inline constexpr uint64_t expiry_hold_ms = 100'000'000'000'000;
 uint64_t held_expiry(uint64_t at_ms);
 uint64_t released_expiry(uint64_t at_ms);
 
+/// `head`, followed by FIELDS, their number and the fields.
+command with_fields(command head, const std::vector<std::string>& fields);
+/// Gives fields of a hash the held form of the expiry time `at_ms`.
+command field_expiry_command(const std::string& key, uint64_t at_ms,
+                             const std::vector<std::string>& fields);
+
 struct translation {
   std::vector<command> commands;
   /// What the commands leave out, as a clause; or empty.
