@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
@@ -18,6 +19,13 @@ constexpr const char* long_channel
 
 bool is_long_channel(const std::string& name) {
   return name.size() > core::subscription_table::max_name_bytes;
+}
+
+/// The keyspace notifications of a long key have a long channel.
+bool is_key_channel(const std::string& name) {
+  constexpr size_t max_prefix_bytes = 32;
+  return name.rfind("__keyspace@", 0) == 0
+         && name.size() <= max_prefix_bytes + core::long_key_bytes;
 }
 
 std::string_view selected_keyspace(const redis_call& call) {
@@ -74,7 +82,8 @@ void subscribe(redis_call& call) {
   change_subscriptions(
     call, {call.arguments.begin() + 1, call.arguments.end()},
     [&](const std::string& name) {
-      if (is_long_channel(name))
+      if (is_long_channel(name)
+          && !(Kind == channel_kind::plain && is_key_channel(name)))
         return reply::error(long_channel);
       if (!table.add(call.client.id, Kind, name, call.client.rights->user()))
         return out_of_memory(

@@ -74,7 +74,7 @@ private:
       return false;
     }
     ++rows_;
-    read_bytes_ += value.size();
+    read_bytes_ += key.size() + value.size();
     last_slot = slot;
     last_key = key;
     // The key was created after the pin.

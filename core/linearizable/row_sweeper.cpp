@@ -37,7 +37,8 @@ size_t row_sweeper::expire(database& db, size_t budget) {
                [&](std::string_view row, std::string_view) {
                  byte_reader in{row.substr(row_key::kind_prefix_bytes)};
                  auto at_ms = in.u64();
-                 if (at_ms > db.context().now_ms || due.size() >= budget)
+                 if (at_ms > db.context().now_ms || due.size() >= budget
+                     || db.reads().bytes >= max_swept_bytes / 2)
                    next_ms = at_ms;
                  else
                    due.emplace_back(at_ms, in.raw(in.remaining()));
@@ -126,19 +127,22 @@ size_t row_sweeper::collect(size_t budget) {
     return measure(budget);
   auto& reader = rows_.reader();
   std::vector<std::string> doomed;
-  reader.scan(cursor_, prefix_end(prefix_),
-              [&](std::string_view key, std::string_view) {
-                doomed.emplace_back(key);
-                return doomed.size() < budget;
-              });
-  if (doomed.size() < budget)
+  size_t bytes = 0;
+  auto has_room = true;
+  reader.scan(
+    cursor_, prefix_end(prefix_), [&](std::string_view key, std::string_view) {
+      bytes += doomed.emplace_back(key).size();
+      return has_room = doomed.size() < budget && bytes < max_swept_bytes;
+    });
+  if (has_room)
     doomed.push_back(std::string{row_key::garbage}
                      + std::exchange(prefix_, {}));
   else
     cursor_ = doomed.back();
   for (auto& key : doomed)
     rows_.put(key, std::nullopt);
-  return doomed.size();
+  // Long keys can use up the budget early.
+  return has_room ? doomed.size() : std::max(doomed.size(), budget);
 }
 
 size_t row_sweeper::sweep(const execution_context& context, size_t budget) {

@@ -195,7 +195,7 @@ size_t evictor::evict_one(const execution_context& context,
       change.what = key_change::action::evicted;
     count_ += db.status() == operation_status::ok ? 1 : 0;
   });
-  return 1 + value.size() / bytes_per_eviction_work;
+  return 1 + (x.key.size() + value.size()) / bytes_per_eviction_work;
 }
 
 void evictor::follow_foreign_rows(bool has_foreign_rows) {

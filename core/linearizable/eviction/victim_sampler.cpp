@@ -28,7 +28,7 @@ size_t victim_sampler::read_next(const std::string& prefix, cursor& at,
           return false;
         }
         ++read.rows;
-        read.bytes += value.size();
+        read.bytes += row.size() + value.size();
         visit(row, value);
         return true;
       });

@@ -51,7 +51,7 @@ size_t range_trimmer::trim(const split_settings& settings, size_t budget) {
         from, to, [&](std::string_view row, std::string_view value) {
           std::string_view unused;
           doomed.emplace_back(row, decode_head(value, unused));
-          bytes += value.size();
+          bytes += row.size() + value.size();
           return has_room
                  = doomed.size() < budget && bytes < max_trimmed_range_bytes;
         });
