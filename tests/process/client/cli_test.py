@@ -186,10 +186,10 @@ class CommandTest(ProcessTest):
     def test_a_delete_of_several_keys_begins_when_all_can_be_deleted(self):
         for key in "several 1", "several 2":
             self.done(self.covey("set", key, "v"))
-        for wrong in "", "k" * 1025:
-            refused = self.covey("delete", "several 1", wrong, "several 2")
-            self.refused(refused, 5, f"key '{wrong[:60]}", "nothing was written")
-            self.assertEqual(self.done(self.covey("count", "--prefix", "several ")), b"2\n")
+        refused = self.covey("delete", "several 1", "", "several 2")
+        self.refused(refused, 5, "key ''", "nothing was written")
+        self.done(self.covey("delete", "k" * 1025, "several 3"))
+        self.assertEqual(self.done(self.covey("count", "--prefix", "several ")), b"2\n")
         told = json_lines(self.done(self.covey("delete", "several 1", "several 2", "--json")))
         self.assertEqual([x["key"] for x in told], ["several 1", "several 2"])
 

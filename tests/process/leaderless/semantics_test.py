@@ -258,8 +258,6 @@ class SemanticsTest(ProcessTest):
             (5, "empty_key", covey("get", "")),
             (5, "empty_key", covey("delete", "")),
             (5, "key_too_large", covey("put", long_key, "v")),
-            (5, "key_too_large", covey("get", long_key)),
-            (5, "key_too_large", covey("delete", long_key)),
             (
                 5,
                 "value_too_large",
@@ -275,6 +273,8 @@ class SemanticsTest(ProcessTest):
         for code, word, outcome in cases:
             with self.subTest(word=word, outcome=outcome):
                 self.refused(outcome, code, word)
+        self.assertEqual(covey("get", long_key).code, 1)
+        self.done(covey("delete", long_key))
         self.assertEqual(self.values(self.key), ["value"])
 
     def test_what_just_keeps_the_limits_is_taken(self):

@@ -124,7 +124,7 @@ class ImportTest(MigrationCase):
             self.assert_says(outcome, 0, "default TTL of keyspace cache, 600 s")
 
     def test_what_does_not_fit_is_named(self) -> None:
-        self.server.mset({"k" * 2000: 1, "huge": bytes(2 << 20), "fine": 1})
+        self.server.mset({"k" * 20_000: 1, "huge": bytes(2 << 20), "fine": 1})
         self.server.rpush("list", *range(LARGE), bytes(2 << 20))
         phrases = ["key 'kkk", "key 'huge'", "key 'list'", "1 keys imported, 3 failed"]
         if SOURCE == SERVER:
