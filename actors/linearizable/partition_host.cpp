@@ -1,5 +1,6 @@
 #include "covey/actors/linearizable/partition_host.hpp"
 
+#include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
@@ -502,6 +503,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   replicas.budget = node->cluster.partition_hosts.budget;
   replicas.large_queue = node->cluster.partition_hosts.large_queue;
   replicas.changes = node->cluster.partition_hosts.changes;
+  replicas.audience = node->cluster.partition_hosts.audience;
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
   execution.procedures = node->procedures;

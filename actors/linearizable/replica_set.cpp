@@ -54,6 +54,8 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   result.clock_doubt_ms = now.clock_doubt_ms;
   result.logs_expiry = !is_planted(options.raft.planted,
                                    core::raft::planted_bug::expire_unlogged);
+  result.keyspace = ks.id;
+  result.audience = options.audience.get();
   result.hash_tags = ks.hash_tags;
   const auto* added = core::find_added_partition(ks, id.index);
   result.first_slot = result.root_slot = core::first_slot_of_partition(
@@ -77,6 +79,7 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   result.has_checked_points = now.features.has(core::feature::checked_points);
   result.may_pack_collections
     = now.features.has(core::feature::packed_collections);
+  result.may_expire_fields = now.features.has(core::feature::hash_field_expiry);
   result.may_split_strings
     = options.splits_strings && now.features.has(core::feature::string_pieces);
   return result;

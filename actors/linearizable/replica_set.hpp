@@ -34,6 +34,7 @@ struct replica_set_options {
   /// The partitions of this host.
   core::host_share share;
   std::shared_ptr<change_queue> changes = std::make_shared<change_queue>();
+  std::shared_ptr<core::message_audience> audience;
   /// The hosts of a node share one, so that the next two limits are per node.
   std::shared_ptr<core::replica_budget> budget
     = std::make_shared<core::replica_budget>();

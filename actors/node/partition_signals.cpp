@@ -1,5 +1,6 @@
 #include "covey/actors/node/partition_signals.hpp"
 
+#include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/node/clients/change_queue.hpp"
 #include "covey/actors/node/doubt_state.hpp"
 #include "covey/actors/node/operation_queue.hpp"
@@ -30,6 +31,7 @@ partition_signals::partition_signals()
   : budget(std::make_shared<core::replica_budget>()),
     survey(std::make_shared<core::settings_survey>()),
     changes(std::make_shared<change_queue>()),
+    audience(std::make_shared<audience_slot>()),
     large_queue(std::make_shared<operation_queue>()),
     hosts_(core::max_partition_hosts) {}
 

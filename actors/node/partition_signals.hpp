@@ -16,6 +16,7 @@
 
 namespace covey {
 
+class audience_slot;
 class change_queue;
 class doubt_state;
 class operation_queue;
@@ -85,6 +86,7 @@ public:
   const std::shared_ptr<core::replica_budget> budget;
   const std::shared_ptr<core::settings_survey> survey;
   const std::shared_ptr<change_queue> changes;
+  const std::shared_ptr<audience_slot> audience;
   const std::shared_ptr<operation_queue> large_queue;
   /// The sequence of the last batch sent to any partition.
   /// Written by: every partition host. The first host to start chooses the

@@ -156,4 +156,9 @@ bool has_leaders(const keyspace_host& host, uint32_t keyspace) {
   return ks != nullptr && ks->is_linearizable();
 }
 
+bool is_durable(const keyspace_host& host, uint32_t keyspace) {
+  const auto* ks = host.view().find_keyspace(keyspace);
+  return ks != nullptr && !ks->is_cache();
+}
+
 } // namespace covey

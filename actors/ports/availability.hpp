@@ -58,4 +58,7 @@ bool is_cut_off(const reachable_members& members, const keyspace_scope& scope);
 /// only their keyspaces serve nothing in a minority.
 bool has_leaders(const keyspace_host& host, uint32_t keyspace);
 
+/// Whether the keyspace stores its writes on disk.
+bool is_durable(const keyspace_host& host, uint32_t keyspace);
+
 } // namespace covey

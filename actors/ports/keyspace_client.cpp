@@ -312,7 +312,9 @@ void keyspace_client::store(const std::string& key,
     return host_->ask(conditional_write(scope_, std::move(body)),
                       reply_with_status(*host_, std::move(done)));
   }
-  if (auto why = leaderless_refusal(next.kind()); !why.empty())
+  if (auto why
+      = next.is_string ? std::string{} : core::leaderless_refusal(*next.value);
+      !why.empty())
     return done(host_->error_reply(
       {errc::bad_message, false, why + " as its destination"}));
   // Unlike a call, a put can carry a hash or set as large as a record.
@@ -518,12 +520,13 @@ void keyspace_client::call_blocking(atomic_calls x, uint32_t ticket,
 }
 
 void keyspace_client::call_partitions(const core::argument_list& arguments,
-                                      bool writes, reply_to done) const {
+                                      bool writes, reply_to done,
+                                      const slot_set* only) const {
   // Equal calls would share their place among those that wait for locks.
   auto nonce = host_->random() >> 1;
   send_to_partitions(core::encode_operation(core::command_list{
                        core::command_mode::atomic, {}, {arguments}, nonce}),
-                     writes, std::move(done));
+                     writes, std::move(done), only);
 }
 
 void keyspace_client::kill_scripts(reply_to done) const {
@@ -535,12 +538,16 @@ void keyspace_client::kill_scripts(reply_to done) const {
 }
 
 void keyspace_client::send_to_partitions(const core::shared_bytes& operation,
-                                         bool writes, reply_to done) const {
+                                         bool writes, reply_to done,
+                                         const slot_set* only) const {
   COVEY_CHECK(is_linearizable());
   auto call = std::make_shared<whole_keyspace_call>(
     whole_keyspace_call{scope_, operation, writes, std::move(done)});
   for (const auto& x : core::partition_ranges(*keyspace()))
-    call->missing.push_back(x.slots);
+    if (only == nullptr || only->test(x.slots.first % core::slot_count))
+      call->missing.push_back(x.slots);
+  // A restart would call all partitions.
+  call->restarts = only != nullptr ? max_whole_call_restarts : 0;
   call_missing_ranges(*host_, call);
 }
 

@@ -9,12 +9,15 @@
 #include "covey/actors/ports/pending_call.hpp"
 #include "covey/actors/ports/request_batch.hpp"
 
+#include <bitset>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace covey {
+
+using slot_set = std::bitset<core::slot_count>;
 
 struct procedure_call {
   const core::procedure& procedure;
@@ -160,9 +163,10 @@ public:
   void call_blocking(atomic_calls x, uint32_t ticket, answer_to done) const;
   /// Runs a call without keys on each partition. Replies with the sum of the
   /// replies if they are integers, and otherwise with one of them: an
-  /// error, if there is any.
+  /// error, if there is any. With `only`, the call goes to the partitions that
+  /// begin with one of those slots.
   void call_partitions(const core::argument_list& arguments, bool writes,
-                       reply_to done) const;
+                       reply_to done, const slot_set* only = nullptr) const;
 
   /// Kills the long script that each partition is running, and replies with
   /// their number. Other keyspaces have none.
@@ -181,7 +185,7 @@ private:
   /// `ks` is the keyspace. `x.has_leader` and `x.slot` are set.
   void start(pending_call& x, const core::keyspace* ks) const;
   void send_to_partitions(const core::shared_bytes& operation, bool writes,
-                          reply_to done) const;
+                          reply_to done, const slot_set* only = nullptr) const;
 
   keyspace_host* host_;
   keyspace_scope scope_;

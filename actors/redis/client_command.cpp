@@ -97,8 +97,10 @@ std::string describe_session(redis_host& host, const redis_session& session) {
          + (state.last_command.empty() ? "NULL"
                                        : std::string{state.last_command})
          + " user=" + x.rights->user() + " redir="
-         + (tracking != nullptr ? to_string(tracking->options.redirect) : "-1")
-         + " resp=" + to_string(x.protocol) + "\n";
+         + (tracking != nullptr ? to_string(tracking->options.redirect.client)
+                                : "-1")
+         + " resp=" + to_string(x.protocol) + " lib-name=" + x.library
+         + " lib-ver=" + x.library_version + "\n";
 }
 
 /// By client ID. Stops once they are too large for a reply.
@@ -293,7 +295,8 @@ template <void (*Run)(redis_host&, const client_line&, uint64_t, reply_to)>
 void across_nodes(redis_call& call) {
   // A transaction cannot wait for other nodes.
   auto finish = [&host = call.host, line = call.arguments,
-                 asks_peers = call.connection != nullptr,
+                 asks_peers = call.connection != nullptr
+                              && !call.client.is_on_cluster_port,
                  done = std::move(call.done)](reply own) {
     if (!asks_peers || !concerns_peers(line, own))
       return done(std::move(own));
@@ -331,25 +334,51 @@ void set_label(redis_host& host, uint64_t client, client_label which,
 }
 
 reply client_setinfo(redis_call& call) {
+  constexpr size_t max_bytes = 256;
   auto attribute = lower(call.arguments[2]);
-  if (attribute == "lib-name" || attribute == "lib-ver")
-    set_label(call.host, call.client.id,
-              attribute == "lib-name" ? client_label::library
-                                      : client_label::library_version,
-              call.arguments[3]);
+  const auto& text = call.arguments[3];
+  auto is_name = attribute == "lib-name";
+  if (!is_name && attribute != "lib-ver")
+    return reply::error("ERR Unrecognized option '"
+                        + call.arguments[2].substr(0, 128) + "'");
+  if (check_client_name(text).is_error())
+    return reply::error("ERR " + attribute
+                        + " cannot contain spaces, newlines or special "
+                          "characters.");
+  (is_name ? call.client.library : call.client.library_version)
+    = text.substr(0, max_bytes);
+  set_label(call.host, call.client.id,
+            is_name ? client_label::library : client_label::library_version,
+            text);
   return reply::ok();
 }
 
-reply ignore_client_option(redis_call&) {
-  return reply::ok();
+reply client_reply(redis_call& call) {
+  auto mode = lower(call.arguments[2]);
+  if (mode != "on" && mode != "off" && mode != "skip")
+    return reply::error(core::syntax_error);
+  if (call.connection == nullptr)
+    return reply::error("ERR CLIENT REPLY does not work in a transaction: send "
+                        "it before MULTI");
+  if (mode == "skip")
+    call.client.skips_next_reply = !call.client.wants_no_replies;
+  else
+    call.client.wants_no_replies = mode == "off";
+  return mode == "on" ? reply::ok() : no_reply();
+}
+
+reply ignore_client_option(redis_call& call) {
+  auto mode = lower(call.arguments[2]);
+  return mode == "on" || mode == "off" ? reply::ok()
+                                       : reply::error(core::syntax_error);
 }
 
 reply client_help(redis_call&) {
   return core::list_subcommands(
     {"CACHING YES|NO", "GETNAME", "GETREDIR", "ID", "INFO", "KILL address",
      "KILL [ID id] [ADDR address] [TYPE type] [USER user] [SKIPME yes|no]",
-     "LIST [TYPE type | ID id ...]", "SETINFO LIB-NAME|LIB-VER value",
-     "SETNAME name",
+     "LIST [TYPE type | ID id ...]", "REPLY ON|OFF|SKIP",
+     "SETINFO LIB-NAME|LIB-VER value", "SETNAME name",
      "TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN|OPTOUT]",
      "TRACKINGINFO", "UNBLOCK id [TIMEOUT|ERROR]"});
 }
@@ -376,6 +405,7 @@ void client(redis_call& call) {
     {"list", {2, SIZE_MAX, across_nodes<list_clients>}},
     {"no-evict", {3, 3, at_once<ignore_client_option>}},
     {"no-touch", {3, 3, at_once<ignore_client_option>}},
+    {"reply", {3, 3, at_once<client_reply>}},
     {"setinfo", {4, 4, at_once<client_setinfo>}},
     {"setname", {3, 3, at_once<client_setname>}},
     {"tracking", {3, SIZE_MAX, set_tracking}},

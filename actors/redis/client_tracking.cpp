@@ -6,7 +6,6 @@
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/resp_writer.hpp"
 
 namespace covey::redis {
 
@@ -16,28 +15,6 @@ using core::reply;
 
 /// With more keys waiting for a reply, the client empties its whole cache.
 constexpr size_t max_stale_keys = 20'000;
-
-void push_to(redis_host& host, redis_session& session, const reply& message) {
-  if (session.unsent().backlog() >= host.most_answer_bytes())
-    return session.kill("the client has too many unread invalidations");
-  std::string bytes;
-  core::write_reply(message, session.state().client.protocol, bytes);
-  session.deliver(host.pubsub().subscribers().share(std::move(bytes)));
-}
-
-/// Returns false if this worker has no such client.
-bool push_invalidation(redis_host& host, uint64_t client, const reply& keys) {
-  auto i = host.sessions().find(client);
-  if (i == host.sessions().end())
-    return false;
-  if (i->second->state().client.protocol == 3)
-    push_to(host, *i->second, reply::push({reply::bulk("invalidate"), keys}));
-  else if (host.pubsub().subscriptions().contains(client))
-    push_to(host, *i->second,
-            reply::push({reply::bulk("message"),
-                         reply::bulk("__redis__:invalidate"), keys}));
-  return true;
-}
 
 } // namespace
 
@@ -172,29 +149,8 @@ void client_tracking::release(uint64_t client) {
     auto keys = next.empty() ? reply{} : reply::array();
     for (auto& key : next)
       keys.items.push_back(reply::bulk(std::move(key)));
-    send(client, state->options.redirect, std::move(keys));
+    send_invalidation(host_, client, state->options.redirect, std::move(keys));
   }
-}
-
-void client_tracking::send(uint64_t client, uint64_t redirect, reply keys) {
-  if (push_invalidation(host_, redirect != 0 ? redirect : client, keys))
-    return;
-  host_.workers().sum(
-    [redirect, shared = std::make_shared<const reply>(std::move(keys))](
-      redis_host& worker) {
-      return push_invalidation(worker, redirect, *shared) ? 1 : 0;
-    },
-    [this, client, redirect](int64_t receivers) {
-      auto* state = find(client);
-      if (receivers > 0 || state == nullptr)
-        return;
-      state->is_redirect_broken = true;
-      if (auto& session = *host_.sessions().at(client);
-          session.state().client.protocol == 3)
-        push_to(host_, session,
-                reply::push({reply::bulk("tracking-redir-broken"),
-                             reply::integer(static_cast<int64_t>(redirect))}));
-    });
 }
 
 void client_tracking::invalidate(uint32_t keyspace,

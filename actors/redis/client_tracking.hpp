@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/redis/peers/tracking_redirects.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/linearizable/rows/key_change.hpp"
 #include "covey/core/redis/pubsub/tracking_table.hpp"
@@ -11,8 +12,8 @@
 namespace covey::redis {
 
 struct tracking_options {
-  /// The client that gets the invalidations; 0: the tracking client itself.
-  uint64_t redirect = 0;
+  /// Its client is 0 if the tracking client itself gets the invalidations.
+  tracking_target redirect;
   bool is_broadcast = false;
   bool opts_in = false;
   bool opts_out = false;
@@ -71,7 +72,6 @@ private:
              std::set<uint64_t>& affected);
   /// No key: all keys.
   void mark_stale(uint64_t client, std::optional<std::string_view> key);
-  void send(uint64_t client, uint64_t redirect, core::reply keys);
 
   redis_host& host_;
   core::tracking_table table_;

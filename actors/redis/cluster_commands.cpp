@@ -3,6 +3,7 @@
 
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/actors/redis/slot_map.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -36,9 +37,20 @@ reply with_zone(const redis_host& host, member_index m, reply fields) {
   return reply::map(std::move(fields.items));
 }
 
-reply node_of(const redis_host& host, member_index m) {
+/// The port at which the client of `call` should reach a member.
+uint16_t port_of(const redis_call& call, member_index m) {
+  const auto& node = call.host.shared();
+  uint16_t port = 0;
+  if (call.client.is_on_cluster_port || node.advertises_cluster_ports)
+    port = m == call.host.self() ? node.cluster_port
+                                 : node.cluster_ports.at(m).load();
+  return port != 0 ? port : call.host.redis_port(m);
+}
+
+reply node_of(const redis_call& call, member_index m) {
+  const auto& host = call.host;
   return reply::array(
-    {reply::bulk(host.redis_address(m)), reply::integer(host.redis_port(m)),
+    {reply::bulk(host.redis_address(m)), reply::integer(port_of(call, m)),
      reply::bulk(node_id(host, m)), with_zone(host, m, reply::array())});
 }
 
@@ -68,19 +80,20 @@ void slots(const redis_call& call) {
   for (const auto& run : with_clear_roles(runs_of(call))) {
     auto& entry = result.items.emplace_back(
       reply::array({reply::integer(run.first), reply::integer(run.last),
-                    node_of(call.host, run.home)}));
+                    node_of(call, run.home)}));
     for (auto m : run.replicas)
-      entry.items.push_back(node_of(call.host, m));
+      entry.items.push_back(node_of(call, m));
   }
   call.done(std::move(result));
 }
 
-reply shard_node_of(const redis_host& host, member_index m, const char* role) {
+reply shard_node_of(const redis_call& call, member_index m, const char* role) {
+  const auto& host = call.host;
   auto address = host.redis_address(m);
   return with_zone(
     host, m,
     reply::map({reply::bulk("id"), reply::bulk(node_id(host, m)),
-                reply::bulk("port"), reply::integer(host.redis_port(m)),
+                reply::bulk("port"), reply::integer(port_of(call, m)),
                 reply::bulk("ip"), reply::bulk(address),
                 reply::bulk("endpoint"), reply::bulk(address),
                 reply::bulk("role"), reply::bulk(role),
@@ -99,9 +112,9 @@ void shards(const redis_call& call) {
   }
   std::vector<reply> result;
   for (auto& [home, ranges] : by_home) {
-    auto members = reply::array({shard_node_of(call.host, home, "master")});
+    auto members = reply::array({shard_node_of(call, home, "master")});
     for (auto m : replicas[home])
-      members.items.push_back(shard_node_of(call.host, m, "replica"));
+      members.items.push_back(shard_node_of(call, m, "replica"));
     result.push_back(
       reply::map({reply::bulk("slots"), reply::array(std::move(ranges)),
                   reply::bulk("nodes"), std::move(members)}));
@@ -125,7 +138,7 @@ void nodes(const redis_call& call) {
   }
   std::string result;
   for (const auto& [m, slots] : ranges) {
-    auto port = std::to_string(call.host.redis_port(m));
+    auto port = std::to_string(port_of(call, m));
     auto role = slots.empty() && masters.count(m) > 0
                   ? "slave " + node_id(call.host, masters[m])
                   : "master -";
@@ -172,7 +185,7 @@ bool lacks_full_map(const redis_call& call) {
 
 void cluster(redis_call& call) {
   auto part = core::lower(call.arguments[1]);
-  if (!call.host.is_cluster())
+  if (!call.host.is_cluster() && !call.client.is_on_cluster_port)
     call.done(reply::error("ERR This instance has cluster support disabled"));
   else if ((part == "slots" || part == "shards") && lacks_full_map(call))
     disconnect(call);
@@ -184,7 +197,7 @@ void cluster(redis_call& call) {
     nodes(call);
   else if (part == "info")
     cluster_info(call);
-  else if (part == "myid")
+  else if (part == "myid" || part == "myshardid")
     call.done(reply::bulk(node_id(call.host, call.host.self())));
   else if (part == "keyslot" && call.arguments.size() == 3)
     call.done(reply::integer(core::slot_of(call.arguments[2], true)));

@@ -1,16 +1,12 @@
 #include "covey/actors/redis/cluster_surveys.hpp"
 
 #include "covey/actors/redis/client_command.hpp"
+#include "covey/actors/redis/peers/script_lookup.hpp"
+#include "covey/actors/redis/peers/tracking_redirects.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 namespace covey::redis {
-
-namespace {
-
-constexpr uint64_t survey_timeout_us = 1'000'000;
-
-} // namespace
 
 void cluster_surveys::report(const std::vector<std::string>& line,
                              const std::string& keyspace, reply_to done) {
@@ -48,9 +44,9 @@ void cluster_surveys::run(const std::vector<std::string>& line,
 
 void cluster_surveys::ask_peers(const std::vector<std::string>& line,
                                 const std::string& keyspace, reply_to add,
-                                std::function<void()> done) {
+                                std::function<void()> done, bool awaits_all) {
   open_survey x{
-    {}, host_.now_us() + survey_timeout_us, std::move(add), std::move(done)};
+    {}, host_.now_us() + timeout_us, std::move(add), std::move(done)};
   auto query = core::encode(line);
   // Random, so that a response from before a restart matches nothing.
   auto id = host_.random();
@@ -58,6 +54,11 @@ void cluster_surveys::ask_peers(const std::vector<std::string>& line,
     for (auto peer : bus_.peers())
       if (bus_.send(peer, {core::bus_kind::query, id, keyspace, query}))
         x.awaited.insert(peer);
+  for (core::member_index m = 0; awaits_all && m < host_.view().members(); ++m)
+    if (m != host_.self()
+        && host_.view().at(m).state != core::member_state::removed
+        && (!host_.is_up(m) || host_.redis_port(m) != 0))
+      x.awaited.insert(m);
   if (x.awaited.empty())
     x.done();
   else
@@ -73,8 +74,13 @@ void cluster_surveys::handle_query(peer_id from, const core::bus_record& x) {
     is_responding_ = false;
     bus_.send(from, {core::bus_kind::response, id, {}, core::encode(own)});
   };
-  if (line->size() > 1 && core::lower(line->front()) == "client")
+  auto command = line->size() > 1 ? core::lower(line->front()) : "";
+  if (command == "client")
     run_client_query(host_, *line, respond);
+  else if (command == redirect_query)
+    accept_redirect(host_, from, *line, respond);
+  else if (command == "script")
+    run_script_query(host_, *line, respond);
   else
     report(*line, std::string{x.name}, respond);
 }
@@ -99,6 +105,45 @@ void cluster_surveys::tick() {
       due.push_back(id);
   for (auto id : due)
     finish(id);
+}
+
+void find_at_peers(redis_host& host, std::vector<std::string> line,
+                   reply_to done) {
+  host.workers().call<core::reply>(
+    port_workers::first,
+    [line = std::move(line)](redis_host& first, const reply_to& respond) {
+      auto finish =
+        [respond, is_open = std::make_shared<bool>(true)](core::reply x = {}) {
+          if (std::exchange(*is_open, false))
+            respond(std::move(x));
+        };
+      first.pubsub().surveys().ask_peers(
+        line, {},
+        [finish](core::reply x) {
+          if (!x.items.empty())
+            finish(std::move(x));
+        },
+        finish);
+    },
+    std::move(done));
+}
+
+void tell_peers(redis_host& host, std::vector<std::string> line,
+                bool awaits_all, std::function<void()> done) {
+  host.workers().call<bool>(
+    port_workers::first,
+    [line = std::move(line), awaits_all](redis_host& first,
+                                         const result_to<bool>& respond) {
+      first.pubsub().surveys().ask_peers(
+        line, {}, [](const core::reply&) {},
+        [respond] {
+          respond(true);
+        },
+        awaits_all);
+    },
+    [done = std::move(done)](bool) {
+      done();
+    });
 }
 
 } // namespace covey::redis

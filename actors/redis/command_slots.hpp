@@ -33,6 +33,8 @@ struct running_command final : pending_call, core::pool_slot {
   /// MULTI and the commands that it queues end at once, and have no position of
   /// their own. Their replies go out with that of the next command.
   bool replies_early = false;
+  /// It follows CLIENT REPLY SKIP.
+  bool skips_reply = false;
   /// Those that precede this command's.
   std::string early_replies;
   started_command started;

@@ -134,7 +134,8 @@ reply greet(redis_host& host, redis_client& client,
      reply::bulk(redis_version), reply::bulk("proto"),
      reply::integer(client.protocol), reply::bulk("id"),
      reply::integer(static_cast<int64_t>(client.id)), reply::bulk("mode"),
-     reply::bulk(client.is_on_sentinel_port ? "sentinel" : "standalone"),
+     reply::bulk(
+       mode_of(client.is_on_sentinel_port, client.is_on_cluster_port)),
      reply::bulk("role"), reply::bulk("master"), reply::bulk("modules"),
      reply::array(), reply::bulk("availability_zone"),
      reply::bulk(host.view().at(host.self()).data_centre)});
@@ -187,21 +188,42 @@ reply time(const core::command_call& call) {
                        reply::bulk(std::to_string(ms % 1000 * 1000))});
 }
 
-/// WAIT copies milliseconds: what the client has written is on as many other
-/// homes as its level says, or it would not be answered.
-void wait(redis_call& call) {
-  auto copies = core::to_integer(call.arguments[1]);
-  auto timeout = core::to_integer(call.arguments[2]);
-  if (!copies || !timeout || *timeout < 0) {
-    call.done(reply::error(!copies    ? core::not_an_integer
-                           : !timeout ? "ERR timeout is not an integer or out "
-                                        "of range"
-                                      : "ERR timeout is negative"));
-    return;
-  }
+/// For the last two arguments of WAIT and WAITAOF. An acknowledged write is
+/// already on the disks of as many other replicas as its level requires.
+reply synced_replicas(const redis_call& call) {
+  auto copies = core::to_integer(call.arguments.end()[-2]);
+  auto timeout = core::to_integer(call.arguments.back());
+  if (!copies || !timeout || *timeout < 0)
+    return reply::error(!copies    ? core::not_an_integer
+                        : !timeout ? "ERR timeout is not an integer or out "
+                                     "of range"
+                                   : "ERR timeout is negative");
   auto needed
     = acknowledged_replicas(call.host, scope_of(call.host, call.client));
-  call.done(reply::integer(static_cast<int64_t>(needed) - 1));
+  return reply::integer(static_cast<int64_t>(needed) - 1);
+}
+
+void wait(redis_call& call) {
+  call.done(synced_replicas(call));
+}
+
+void waitaof(redis_call& call) {
+  auto local = core::to_integer(call.arguments[1]);
+  auto replicas = synced_replicas(call);
+  auto is_on_disk
+    = is_durable(call.host, scope_of(call.host, call.client).keyspace);
+  if (!local || *local < 0 || *local > 1)
+    call.done(reply::error(
+      local ? "ERR value is out of range, value must between 0 and 1"
+            : core::not_an_integer));
+  else if (replicas.is_error())
+    call.done(std::move(replicas));
+  else if (*local == 1 && !is_on_disk)
+    call.done(reply::error("ERR WAITAOF cannot be used when numlocal is set "
+                           "but appendonly is disabled."));
+  else
+    call.done(
+      reply::array({reply::integer(is_on_disk ? 1 : 0), std::move(replicas)}));
 }
 
 void consistency(redis_call& call) {
@@ -225,7 +247,7 @@ void reset(redis_call& call) {
   x.database = 0;
   x.name.clear();
   x.level = {};
-  x.accepts_stale_reads = false;
+  x.accepts_stale_reads = x.wants_no_replies = false;
   x.rights
     = call.host.access().rights_of(x.rights->identity().cluster.transport);
   update_labels(call.host, x);
@@ -245,6 +267,7 @@ void add_connection_commands(command_rows& out) {
      {"acl", -2, flag::has_password, acl},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
      {"wait", 3, flag::exclusive, wait},
+     {"waitaof", 4, flag::exclusive, waitaof},
      {"reset", 1,
       flag::exclusive | flag::no_auth | flag::no_queue | flag::while_subscribed,
       reset},

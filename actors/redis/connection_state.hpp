@@ -47,6 +47,9 @@ struct connection_state : connection_flags,
   /// The keyspace that was selected for all of its subscriptions, or
   /// core::all_keyspaces if there were several.
   std::string subscribed_keyspace;
+  /// Set while a change of subscriptions waits for the other nodes, because its
+  /// confirmations must precede the messages.
+  std::optional<std::vector<core::shared_message_ptr>> held_messages;
   /// By redis_host::now_us: the connection's start, and its last command's.
   uint64_t opened_us = 0;
   uint64_t active_us = 0;

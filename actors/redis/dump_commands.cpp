@@ -28,7 +28,7 @@ void restore_value(redis_call& call) {
   auto error = parse_restore_options(line, options);
   if (!error.is_error())
     error = parse_restored_value(line, options, call.host.date_ms(), value);
-  if (auto why = leaderless_refusal(core::kind_of(value.packed)); !why.empty())
+  if (auto why = core::leaderless_refusal(value.packed); !why.empty())
     error = reply::error("ERR " + why);
   if (error.is_error()) {
     call.done(std::move(error));

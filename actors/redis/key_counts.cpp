@@ -29,6 +29,7 @@ void key_counts::refresh(std::function<void()> done) {
 void key_counts::start(size_t database) {
   redis_client client;
   client.database = database;
+  client.is_on_cluster_port = is_for_cluster_port_;
   auto& x = counts_[database];
   x.is_wanted = client.is_there;
   const auto* ks = keyspace_of(host_, database).keyspace();

@@ -13,7 +13,8 @@ namespace covey::redis {
 /// a majority nor a scan.
 class key_counts {
 public:
-  explicit key_counts(redis_host& host) : host_(host) {}
+  key_counts(redis_host& host, bool is_for_cluster_port)
+    : host_(host), is_for_cluster_port_(is_for_cluster_port) {}
 
   /// Starts the counts that are due. Calls `done` when all have ended, or after
   /// a short time.
@@ -36,6 +37,7 @@ private:
   void release_waiting();
 
   redis_host& host_;
+  bool is_for_cluster_port_;
   /// Callbacks refer to the elements, so it only grows.
   std::deque<count> counts_;
   /// With their deadlines.

@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/redis/function_catalog.hpp"
 
 #include <algorithm>
 
@@ -58,7 +59,7 @@ void key_notifications::handle(peer_id from, const core::bus_record& x) {
   } else {
     if (!exchange.receive_changes(from, x, now_ms()))
       invalidate_all();
-    deliver(core::change_exchange::keyspace_of(x), x.body);
+    deliver(core::change_exchange::keyspace_of(x), x.body, true);
   }
   settle();
 }
@@ -111,7 +112,7 @@ bool key_notifications::resume() {
         invalidate_all();
       } else {
         exchange.send(next.keyspace, next.changes);
-        deliver(next.keyspace, next.changes);
+        deliver(next.keyspace, next.changes, false);
       }
     }
     is_reading_ = false;
@@ -119,14 +120,15 @@ bool key_notifications::resume() {
   return true;
 }
 
-void key_notifications::deliver(uint32_t keyspace, std::string_view encoded) {
+void key_notifications::deliver(uint32_t keyspace, std::string_view encoded,
+                                bool is_foreign) {
   if (encoded.empty() || !exchange.wants_changes())
     return;
   auto changes = core::decode_changes(encoded);
   const auto& listens = host_.shared().has_subscribers;
   if (exchange.flags().is_active()
       && std::find(listens.begin(), listens.end(), true) != listens.end())
-    notify(keyspace, changes);
+    notify(keyspace, changes, is_foreign);
   const auto& names = host_.databases();
   if (std::any_of(names.begin(), names.end(), [&](const auto& name) {
         return core::keyspace_id(name) == keyspace;
@@ -135,17 +137,20 @@ void key_notifications::deliver(uint32_t keyspace, std::string_view encoded) {
 }
 
 void key_notifications::notify(uint32_t keyspace,
-                               const std::vector<core::key_change>& changes) {
+                               const std::vector<core::key_change>& changes,
+                               bool is_foreign) {
   std::vector<core::published_message> messages;
   for (size_t i = 0; i < host_.databases().size(); ++i)
     if (host_.keyspace_id_of(i) == keyspace)
       for (const auto& x : changes)
-        exchange.flags().add_messages(x, i, messages);
+        if (x.key != core::function_catalog_key)
+          exchange.flags().add_messages(x, i, messages);
   in_transit_ += messages.size();
   for (auto& x : messages)
-    host_.pubsub().publish_here({keyspace, std::move(x)}, [this](int64_t) {
-      --in_transit_;
-    });
+    host_.pubsub().publish_here({keyspace, std::move(x), is_foreign},
+                                [this](int64_t) {
+                                  --in_transit_;
+                                });
 }
 
 void key_notifications::invalidate(uint32_t keyspace,

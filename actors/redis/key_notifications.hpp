@@ -39,8 +39,10 @@ private:
   }
   void wait_until_settled(std::function<void()> done);
   void settle();
-  void deliver(uint32_t keyspace, std::string_view encoded);
-  void notify(uint32_t keyspace, const std::vector<core::key_change>& changes);
+  /// `is_foreign`: the leader is on another node.
+  void deliver(uint32_t keyspace, std::string_view encoded, bool is_foreign);
+  void notify(uint32_t keyspace, const std::vector<core::key_change>& changes,
+              bool is_foreign);
   void invalidate(uint32_t keyspace, std::vector<core::key_change> changes);
   void invalidate_all();
   bool has_silent_member() const;

@@ -2,8 +2,10 @@
 
 #include "covey/actors/ports/cache_owners.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/slot_map.hpp"
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/scan_options.hpp"
@@ -32,7 +34,8 @@ constexpr const char* too_many_ordered_keys
 struct walk {
   walk(const redis_call& call, std::string keys_like)
     : host(call.host), keyspace(call.keyspace()), pattern(std::move(keys_like)),
-      is_wanted(call.client.is_there), kept(host.memory().charge()) {
+      is_wanted(call.client.is_there), kept(host.memory().charge()),
+      slots(own_slots(host, call.client)) {
     page.prefix = std::string{core::fixed_prefix(pattern)};
     page.max_bytes = page_bytes;
     const auto* ks = keyspace.keyspace();
@@ -73,6 +76,8 @@ struct walk {
   /// The memory of `keys`.
   core::answer_charge kept;
   size_t key_bytes = 0;
+  /// Null: all.
+  std::shared_ptr<const slot_set> slots;
   /// Gets the error, if there is one.
   std::function<void(walk&, const reply*)> done;
 
@@ -83,7 +88,8 @@ struct walk {
   /// Returns whether the key matches.
   bool add(const std::string& key, core::value_kind type,
            core::bounded_glob& glob) {
-    if (!glob.matches(pattern, key)
+    if (!glob.matches(pattern, key) || key == core::function_catalog_key
+        || (slots && !slots->test(slot_of(key)))
         || (!kind.empty() && kind != to_string(type)))
       return false;
     ++count;
@@ -147,6 +153,9 @@ void go_on(const std::shared_ptr<walk>& x) {
     return;
   if (const auto* ks = x->keyspace.keyspace(); ks != nullptr && x->is_cache)
     return read_cache_page(x, *ks);
+  for (; x->slots && !x->slots->test(x->cursor); x->after_key.clear())
+    if (++x->cursor == core::slot_count)
+      return end_page(x, {}, std::nullopt);
   x->page.slot = static_cast<uint16_t>(x->cursor);
   x->keyspace.scan(x->after_key, x->page, [x](const client_answer& a) {
     if (a.code != errc::none) {
@@ -210,21 +219,24 @@ void keys(redis_call& call) {
 }
 
 /// Returns false, and leaves `done` alone, if the database has no partitions.
-bool run_on_partitions(redis_host& host, size_t database, const char* command,
-                       bool writes, reply_to& done) {
-  auto keyspace = keyspace_of(host, database);
+bool run_on_partitions(redis_host& host, const redis_client& client,
+                       const char* command, bool writes, reply_to& done) {
+  auto keyspace = keyspace_of(host, client.database);
   if (!keyspace.is_linearizable())
     return false;
-  keyspace.call_partitions({command}, writes, std::move(done));
+  auto slots = own_slots(host, client);
+  if (slots && slots->none())
+    done(writes ? reply::ok() : reply::integer(0));
+  else
+    keyspace.call_partitions({command}, writes, std::move(done), slots.get());
   return true;
 }
 
 void dbsize(redis_call& call) {
-  if (run_on_partitions(call.host, call.client.database, "dbsize", false,
-                        call.done))
+  if (run_on_partitions(call.host, call.client, "dbsize", false, call.done))
     return;
   auto x = std::make_shared<walk>(call, "*");
-  if (x->is_cache)
+  if (x->is_cache && !x->slots)
     return count_cache(call.host, *x->keyspace.keyspace(),
                        std::move(call.done));
   x->counts_only = true;
@@ -278,7 +290,9 @@ bool is_flush(redis_call& call) {
   return fits;
 }
 
-void flush_database(redis_host& host, size_t database, reply_to done) {
+void flush_database(redis_host& host, redis_client client, size_t database,
+                    reply_to done) {
+  client.database = database;
   if (const auto* ks = keyspace_of(host, database).keyspace();
       ks != nullptr && ks->is_cache())
     return flush_cache(host, *ks, 0,
@@ -290,14 +304,15 @@ void flush_database(redis_host& host, size_t database, reply_to done) {
                          else
                            done(std::move(result));
                        });
-  if (!run_on_partitions(host, database, "flushdb", true, done))
+  if (!run_on_partitions(host, client, "flushdb", true, done))
     host.empty_keyspace(host.keyspace_name_of(database), std::move(done));
 }
 
 void flushdb(redis_call& call) {
   if (!is_flush(call))
     return;
-  flush_database(call.host, call.client.database, std::move(call.done));
+  flush_database(call.host, call.client, call.client.database,
+                 std::move(call.done));
 }
 
 void flushall(redis_call& call) {
@@ -311,18 +326,19 @@ void flushall(redis_call& call) {
   auto all = std::make_shared<progress>();
   all->left = call.host.databases().size();
   for (size_t i = 0; i < call.host.databases().size(); ++i)
-    flush_database(call.host, i, [all, done = call.done](const reply& x) {
-      all->has_flushed
-        = all->has_flushed || !x.is_error() || may_have_applied(x);
-      if (x.is_error())
-        all->result = x;
-      if (--all->left > 0)
-        return;
-      const auto& result = all->result;
-      done(result.is_error() && all->has_flushed && !may_have_applied(result)
-             ? partly_applied(result)
-             : result);
-    });
+    flush_database(
+      call.host, call.client, i, [all, done = call.done](const reply& x) {
+        all->has_flushed
+          = all->has_flushed || !x.is_error() || may_have_applied(x);
+        if (x.is_error())
+          all->result = x;
+        if (--all->left > 0)
+          return;
+        const auto& result = all->result;
+        done(result.is_error() && all->has_flushed && !may_have_applied(result)
+               ? partly_applied(result)
+               : result);
+      });
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/redis/functions/function_cache.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 
 #include <string>
@@ -19,7 +20,8 @@ public:
     bool was_named = false;
   };
 
-  explicit known_scripts(shared_port_state& node) : node_(node) {}
+  known_scripts(redis_host& host, shared_port_state& node)
+    : functions(host), node_(node) {}
 
   /// For SCRIPT LOAD. False if there is no room.
   bool load(const std::string& user, const std::string& sha,
@@ -31,6 +33,8 @@ public:
   void clear();
   /// Forgets outdated lookups, and so releases scripts that were removed.
   void refresh();
+
+  function_cache functions;
 
 private:
   shared_port_state& node_;

@@ -1,5 +1,6 @@
 #include "covey/actors/redis/local_subscribers.hpp"
 
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/redis/resp_writer.hpp"
@@ -13,31 +14,53 @@ namespace {
 using core::channel_kind;
 using core::reply;
 
-/// Counts one worker's subscriptions against the limits of the node.
+/// The keyspace whose messages count as delivered to a subscriber; 0: all.
+uint32_t audience_of(const redis_host& host, const redis_client& client) {
+  for (size_t i = 0; i < host.databases().size(); ++i)
+    if (!client.rights->has(core::keyspace_right::read, i))
+      return host.keyspace_id_of(client.database);
+  return 0;
+}
+
+/// Counts one worker's subscriptions against the limits of the node, and for
+/// the replies of PUBLISH.
 class worker_subscriptions final : public core::subscription_counter {
 public:
-  worker_subscriptions(shared_port_state& node, uint32_t worker)
-    : node_(node), worker_(worker) {}
+  worker_subscriptions(redis_host& host, shared_port_state& node,
+                       uint32_t worker)
+    : host_(host), node_(node), worker_(worker) {}
 
   bool add(uint64_t client, std::string_view user, channel_kind kind,
            std::string_view name) override {
     if (!node_.subscriptions.lock()->add(client, user, kind, name))
       return false;
-    if (count_++ == 0)
-      node_.has_subscribers[worker_] = true;
+    auto& x = clients_[client];
+    if (x.subscriptions++ == 0)
+      x.audience = audience_of(host_, host_.sessions().at(client)->client());
+    node_.has_subscribers[worker_] = true;
+    host_.pubsub().everywhere.add(subscriber_group(kind, name, x.audience), 1);
     return true;
   }
   void remove(uint64_t client, channel_kind kind,
               std::string_view name) override {
     node_.subscriptions.lock()->remove(client, kind, name);
-    if (--count_ == 0)
-      node_.has_subscribers[worker_] = false;
+    auto& x = clients_.at(client);
+    host_.pubsub().everywhere.add(subscriber_group(kind, name, x.audience), -1);
+    if (--x.subscriptions == 0)
+      clients_.erase(client);
+    node_.has_subscribers[worker_] = !clients_.empty();
   }
 
 private:
+  struct subscriber {
+    size_t subscriptions = 0;
+    uint32_t audience = 0;
+  };
+
+  redis_host& host_;
   shared_port_state& node_;
   uint32_t worker_;
-  size_t count_ = 0;
+  std::unordered_map<uint64_t, subscriber> clients_;
 };
 
 reply message_for(const core::subscription_table::match& match,
@@ -62,7 +85,7 @@ bool may_receive(const redis_session& session, std::string_view keyspace) {
 
 local_subscribers::local_subscribers(redis_host& host, shared_port_state& node,
                                      uint32_t worker)
-  : table(std::make_unique<worker_subscriptions>(node, worker)),
+  : table(std::make_unique<worker_subscriptions>(host, node, worker)),
     backlog(node.unsent_messages), host_(host) {}
 
 std::string_view local_subscribers::name_of(uint32_t keyspace) const {
@@ -90,7 +113,8 @@ int64_t local_subscribers::deliver(const publication& x) {
     std::array<core::shared_message_ptr, 2> by_protocol;
     for (auto id : match.entry->second) {
       auto* session = host_.sessions().at(id);
-      if (!may_receive(*session, source))
+      if (!may_receive(*session, source)
+          || (x.is_foreign_event && session->client().is_on_cluster_port))
         continue;
       auto protocol = session->state().client.protocol;
       auto& message = by_protocol[protocol == 3 ? 1 : 0];

@@ -13,6 +13,9 @@ struct publication {
   /// Only subscribers who may read the keyspace with this ID get the message.
   uint32_t keyspace = 0;
   core::published_message message;
+  /// A notification about a key that another node leads. The clients of the
+  /// cluster port get it from that node.
+  bool is_foreign_event = false;
 };
 
 class local_subscribers {

@@ -25,12 +25,12 @@ constexpr const char* slowlog_threshold = "slowlog-log-slower-than";
 constexpr const char* notification_option = "notify-keyspace-events";
 constexpr const char* slowlog_length = "slowlog-max-len";
 
-std::string keyspace_lines(redis_host& host,
+std::string keyspace_lines(redis_host& host, const key_counts& counts,
                            const core::client_rights& rights) {
   std::string result;
   // Parsers require the field `expires`, which is not measured.
   for (size_t i = 0; i < host.databases().size(); ++i)
-    if (auto keys = host.monitor().keys.of(i).value_or(0);
+    if (auto keys = counts.of(i).value_or(0);
         keys > 0
         && (rights.has(core::keyspace_right::read, i)
             || rights.may().has(core::cluster_role::monitor)))
@@ -87,6 +87,11 @@ struct node_command {
   bool is_in_transaction = false;
   size_t database = 0;
   bool is_on_sentinel_port = false;
+  bool is_on_cluster_port = false;
+
+  key_counts& counts(redis_host& host) const {
+    return is_on_cluster_port ? host.monitor().own_keys : host.monitor().keys;
+  }
 };
 
 /// The lines of each section.
@@ -101,8 +106,8 @@ std::map<std::string, std::string> info_sections(redis_host& host,
   };
   result["Server"].insert(
     0, info_line("redis_version", redis_version)
-         + info_line("redis_mode",
-                     command.is_on_sentinel_port ? "sentinel" : "standalone")
+         + info_line("redis_mode", mode_of(command.is_on_sentinel_port,
+                                           command.is_on_cluster_port))
          + info_line("covey_version", core::build_version)
          + info_line("availability_zone",
                      host.view().at(host.self()).data_centre));
@@ -131,8 +136,10 @@ std::map<std::string, std::string> info_sections(redis_host& host,
   result["Commandstats"] = statistics.by_command();
   result["Errorstats"] = statistics.by_error();
   result["Cluster"]
-    = info_line("cluster_enabled", host.is_cluster() ? "1" : "0");
-  result["Keyspace"] = keyspace_lines(host, *command.rights);
+    = info_line("cluster_enabled",
+                host.is_cluster() || command.is_on_cluster_port ? "1" : "0");
+  result["Keyspace"]
+    = keyspace_lines(host, command.counts(host), *command.rights);
   if (command.is_on_sentinel_port)
     for (const auto* section : {"Replication", "Cluster"})
       result.erase(section);
@@ -162,8 +169,9 @@ void on_first_worker(redis_call& call) {
     port_workers::first,
     [x = node_command{std::move(call.arguments), call.client.rights,
                       call.connection == nullptr, call.client.database,
-                      call.client.is_on_sentinel_port}](redis_host& host,
-                                                        const reply_to& done) {
+                      call.client.is_on_sentinel_port,
+                      call.client.is_on_cluster_port}](redis_host& host,
+                                                       const reply_to& done) {
       Run(host, x, done);
     },
     std::move(call.done));
@@ -186,7 +194,7 @@ void info(redis_host& host, const node_command& command, const reply_to& done) {
   // A transaction does not wait for the counts.
   if (!wanted.empty() && wanted.back() == "Keyspace"
       && !command.is_in_transaction)
-    host.monitor().keys.refresh(respond);
+    command.counts(host).refresh(respond);
   else
     respond();
 }

@@ -1,6 +1,8 @@
 #include "covey/actors/redis/partition_commands.hpp"
 
+#include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
 
 #include <algorithm>
@@ -68,7 +70,8 @@ public:
   uint32_t share(const core::command_spec& spec, core::argument_list& arguments,
                  const std::vector<core::argument_list>& calls) {
     last_ = first_calls_.end();
-    if (!spec.has(flag::script))
+    if (!spec.has(flag::script)
+        || (spec.has(flag::function) && key_count_error(arguments) != nullptr))
       return 0;
     auto [first, is_new]
       = first_calls_.try_emplace({&spec, arguments[1]}, calls.size());
@@ -78,6 +81,8 @@ public:
     }
     arguments[0] = calls[first->second][0];
     std::string{}.swap(arguments[1]);
+    if (spec.has(flag::function))
+      arguments.push_back(calls[first->second].back());
     return static_cast<uint32_t>(first->second + 1);
   }
   /// That command is not sent after all.
@@ -102,6 +107,12 @@ struct sent_command {
   size_t calls = 1;
 };
 
+struct sent_message {
+  size_t position = 0;
+  std::string channel;
+  int64_t remote_receivers = 0;
+};
+
 /// An EXEC that is ready for the leader, except for the replies that other
 /// workers contribute to.
 struct prepared_exec {
@@ -117,8 +128,7 @@ struct prepared_exec {
   std::vector<call_source> sources;
   /// With their positions, in reverse order. They run before the others.
   std::vector<std::pair<size_t, redis_request>> deferred;
-  /// The positions and channels of the PUBLISH commands.
-  std::vector<std::pair<size_t, std::string>> publishers;
+  std::vector<sent_message> publishers;
   /// The next deferred command starts when both its predecessor has replied and
   /// the call that started it has returned.
   int awaited = 0;
@@ -144,9 +154,9 @@ reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
                                   ? join_replies(*divided, &first, calls)
                                   : std::move(first);
     }
-    for (const auto& [position, channel] : exec->publishers)
+    for (const auto& [position, channel, remote] : exec->publishers)
       if (auto& count = exec->replies[position]; !count.is_error())
-        count.number = host.pubsub().take_deliveries(channel);
+        count.number = remote + host.pubsub().take_deliveries(channel);
     exec->done(reply::array(std::move(exec->replies)));
   };
 }
@@ -187,7 +197,9 @@ void add_for_leader(const redis_call& call, size_t position,
   auto& [arguments, spec] = request;
   auto& body = exec.body;
   if (spec->has(flag::publishes))
-    exec.publishers.emplace_back(position, arguments[1]);
+    exec.publishers.push_back(
+      {position, arguments[1],
+       remote_receivers(call.host, call.client, *spec, arguments[1])});
   auto reference = scripts.share(*spec, arguments, body.calls);
   auto sources = exec.sources.size();
   if (reference == 0)

@@ -17,7 +17,7 @@ namespace covey::redis {
 struct running_command;
 
 /// The version whose commands these are: clients refuse older ones.
-inline constexpr const char* redis_version = "7.0.15";
+inline constexpr const char* redis_version = "7.2.11";
 
 /// As `core::slow_log::summarize`, without passwords.
 void summarize_command(const core::command_spec& spec,
@@ -26,7 +26,7 @@ void summarize_command(const core::command_spec& spec,
 class port_monitor {
 public:
   explicit port_monitor(redis_host& host)
-    : commands(host), keys(host), host_(host) {}
+    : commands(host), keys(host, false), own_keys(host, true), host_(host) {}
 
   /// Not for a command that was queued. As in Redis, the statistics and the
   /// slow log have the execution time, without any waiting.
@@ -62,9 +62,11 @@ public:
   core::port_statistics statistics;
   /// Those that the first worker has not collected yet.
   core::slow_log slow_commands;
-  // Only the first worker uses these two.
+  // Only the first worker uses these three.
   core::slow_log node_slow_commands;
   key_counts keys;
+  /// For the cluster port.
+  key_counts own_keys;
 
 private:
   redis_host& host_;

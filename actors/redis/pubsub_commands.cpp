@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -46,17 +47,35 @@ reply confirm_subscription(const redis_call& call, channel_kind kind,
                                            + count(channel_kind::pattern))});
 }
 
-/// Sends one reply for each name, and stops at the first error.
+/// Sends one reply for each name, and stops at the first error. The replies
+/// wait until PUBLISH counts the changes on the other nodes too.
 template <class Change>
 void change_subscriptions(redis_call& call,
                           const std::vector<std::string>& names,
                           Change change) {
-  for (const auto& name : names) {
-    auto result = change(name);
-    if (&name == &names.back() || result.is_error())
-      return call.done(std::move(result));
-    call.host.sessions().at(call.client.id)->send_ahead(result);
-  }
+  std::vector<reply> replies;
+  for (size_t i = 0; i < names.size() && (i == 0 || !replies.back().is_error());
+       ++i)
+    replies.push_back(change(names[i]));
+  auto& host = call.host;
+  auto confirm = [&host, state = call.connection->shared_from_this(),
+                  replies = std::move(replies), done = std::move(call.done)] {
+    auto held = std::exchange(state->held_messages, std::nullopt);
+    if (auto i = host.sessions().find(state->client.id);
+        i != host.sessions().end() && !state->has_left) {
+      for (const auto& x : replies)
+        if (!x.is_error())
+          i->second->send_ahead(x);
+      for (size_t n = 0; held && n < held->size(); ++n)
+        i->second->deliver((*held)[n]);
+    }
+    done(replies.back().is_error() ? replies.back() : no_reply());
+  };
+  // In a pipeline, only the last command waits.
+  if (host.sessions().at(call.client.id)->input_bytes() > 0)
+    return confirm();
+  call.connection->held_messages.emplace();
+  host.pubsub().everywhere.announce(std::move(confirm));
 }
 
 bool refuses_in_transaction(redis_call& call) {
@@ -110,27 +129,30 @@ void unsubscribe(redis_call& call) {
   });
 }
 
-void publish_now(redis_host& host, publication x, reply_to done) {
-  host.pubsub().publish(std::move(x), [done = std::move(done)](int64_t count) {
-    done(reply::integer(count));
-  });
+void publish_now(redis_host& host, publication x, int64_t remote,
+                 reply_to done) {
+  host.pubsub().publish(std::move(x),
+                        [remote, done = std::move(done)](int64_t count) {
+                          done(reply::integer(count + remote));
+                        });
 }
 
 /// The message travels to the leader with the calls before it, and returns with
 /// their replies. If it does not return, it is published all the same.
-void publish_with_calls(redis_call& call, publication x) {
+void publish_with_calls(redis_call& call, publication x, int64_t remote) {
   const auto& keyspace = call.connection->keyspace;
   keyspace.call(
     {procedure_for(*call.spec), std::move(call.arguments), call_access::reads,
      keyspace.group_keys(), false, call_messages::only},
-    [&host = call.host, x = std::move(x),
+    [&host = call.host, x = std::move(x), remote,
      done = std::move(call.done)](reply result) mutable {
       if (result.is_error())
         done(std::move(result));
       else if (result.what == reply::kind::nil)
-        publish_now(host, std::move(x), std::move(done));
+        publish_now(host, std::move(x), remote, std::move(done));
       else
-        done(reply::integer(host.pubsub().take_deliveries(x.message.channel)));
+        done(reply::integer(
+          remote + host.pubsub().take_deliveries(x.message.channel)));
     });
 }
 
@@ -140,14 +162,16 @@ void publish(redis_call& call) {
   if (is_long_channel(xs[1]))
     return call.done(reply::error(long_channel));
   auto keyspace = core::keyspace_id(selected_keyspace(call));
+  auto remote = remote_receivers(call.host, call.client, *call.spec, xs[1]);
   if (call.joins_pipeline)
-    return publish_with_calls(call, {keyspace, {xs[1], xs[2], IsSharded}});
+    return publish_with_calls(call, {keyspace, {xs[1], xs[2], IsSharded}},
+                              remote);
   publish_now(call.host,
               {keyspace, {std::move(xs[1]), std::move(xs[2]), IsSharded}},
-              std::move(call.done));
+              remote, std::move(call.done));
 }
 
-/// The leader does not know the subscribers.
+/// The gateway or the script fills in the number of receivers.
 template <bool IsSharded>
 reply publish_after_commit(core::database& db,
                            const std::vector<std::string>& line) {
@@ -166,7 +190,8 @@ void pubsub(redis_call& call) {
                                                 core::all_keyspaces);
   std::string keyspace{sees_all ? std::string_view{} : selected_keyspace(call)};
   // A transaction cannot wait for other nodes.
-  auto asks_peers = call.connection != nullptr;
+  auto asks_peers
+    = call.connection != nullptr && !call.client.is_on_cluster_port;
   call.host.workers().call<reply>(
     port_workers::first,
     [line = std::move(call.arguments), keyspace, asks_peers](redis_host& host,
@@ -177,6 +202,17 @@ void pubsub(redis_call& call) {
 }
 
 } // namespace
+
+int64_t remote_receivers(redis_host& host, const redis_client& client,
+                         const core::command_spec& spec,
+                         std::string_view channel) {
+  // In Redis Cluster, all subscribers of a shard channel are on one node.
+  auto is_sharded = spec.has(flag::sharded);
+  return client.is_on_cluster_port && !is_sharded
+           ? 0
+           : host.shared().subscribers->count_remote(
+             host.keyspace_id_of(client.database), channel, is_sharded);
+}
 
 std::optional<reply> reply_to_subscriber(const redis_request& request) {
   const auto& [arguments, spec] = request;

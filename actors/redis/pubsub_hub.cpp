@@ -1,6 +1,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/peers/tracking_redirects.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 
@@ -19,7 +20,8 @@ constexpr size_t relay_overhead_bytes = 256;
 
 pubsub_hub::pubsub_hub(redis_host& host, shared_port_state& node,
                        uint32_t worker, std::function<bool()> is_busy)
-  : host_(host), subscribers_(host, node, worker), surveys_(host, bus_),
+  : everywhere(host, bus_, *node.subscribers), host_(host),
+    subscribers_(host, node, worker), surveys_(host, bus_),
     changes_(host, bus_), tracking_(host, node.tracking_table_bytes),
     broadcasts_([this] {
       return !bus_.is_congested();
@@ -27,6 +29,27 @@ pubsub_hub::pubsub_hub(redis_host& host, shared_port_state& node,
     deliveries_([is_busy = std::move(is_busy)] {
       return !is_busy();
     }) {}
+
+void pubsub_hub::connect(peer_id id) {
+  disconnect(id);
+  bus_.connect(id);
+  changes_.exchange.connect(id);
+  const auto& view = host_.view();
+  everywhere.exchange.connect(id, id >= view.members()
+                                    || view.at(id).data_centre
+                                         == view.at(host_.self()).data_centre);
+  bus_.send(id, {bus_kind::cluster_port, host_.shared().cluster_port, "?", {}});
+}
+
+void pubsub_hub::disconnect(peer_id id) {
+  auto peers = bus_.peers();
+  if (std::find(peers.begin(), peers.end(), id) == peers.end())
+    return;
+  bus_.disconnect(id);
+  changes_.peer_lost(id);
+  everywhere.exchange.disconnect(id);
+  end_redirects(host_, id);
+}
 
 void pubsub_hub::publish(publication x, result_to<int64_t> done) {
   host_.workers().call<int64_t>(
@@ -162,6 +185,7 @@ bool pubsub_hub::resume() {
   has_work |= publish_committed();
   has_work |= read_bus();
   has_work |= changes_.resume();
+  has_work |= everywhere.flush();
   has_work |= host_.monitor().commands.flush();
   return has_work;
 }
@@ -199,6 +223,20 @@ void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
     case bus_kind::change_interest:
     case bus_kind::key_changes:
       return changes_.handle(from, x);
+    case bus_kind::subscribers:
+    case bus_kind::subscribers_seen:
+      return everywhere.exchange.handle(from, x);
+    case bus_kind::cluster_port:
+      host_.shared().cluster_ports.at(from) = static_cast<uint16_t>(x.number);
+      if (!x.name.empty())
+        bus_.send(from, {x.kind, host_.shared().cluster_port, {}, {}});
+      return;
+    case bus_kind::invalidation:
+    case bus_kind::broken_redirect:
+      relayed_bytes_ += x.body.size() + relay_overhead_bytes;
+      return handle_redirected(host_, from, x, [this, bytes = x.body.size()] {
+        relayed_bytes_ -= bytes + relay_overhead_bytes;
+      });
   }
 }
 

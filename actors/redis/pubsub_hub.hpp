@@ -7,6 +7,7 @@
 #include "covey/actors/redis/cluster_surveys.hpp"
 #include "covey/actors/redis/key_notifications.hpp"
 #include "covey/actors/redis/local_subscribers.hpp"
+#include "covey/actors/redis/peers/cluster_subscribers.hpp"
 #include "covey/actors/redis/port_workers.hpp"
 #include "covey/core/flow/gated_queue.hpp"
 
@@ -61,6 +62,11 @@ public:
   int64_t take_deliveries(std::string_view channel);
   /// Continues what has been waiting. Returns false if there was nothing to do.
   bool resume();
+  // Only for the first worker: the link to a peer has begun or ended a session.
+  void connect(core::message_bus::peer_id id);
+  void disconnect(core::message_bus::peer_id id);
+
+  cluster_subscribers everywhere;
 
 private:
   using peer_id = core::message_bus::peer_id;

@@ -137,6 +137,7 @@ const core::command_table& redis_commands() {
     add_cluster_commands(all);
     add_sentinel_commands(all);
     add_script_commands(all);
+    add_function_commands(all);
     add_combining_commands(all);
     return core::command_table{std::move(all)};
   }();
@@ -245,9 +246,15 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
   call_source named;
   auto may_name
     = sources != nullptr && call.host.may_use(core::feature::named_scripts);
-  if (!resolve_script(spec, arguments, call.host, call.client,
-                      may_name ? &named : nullptr))
-    return reply::error(no_such_script);
+  auto* to = may_name ? &named : nullptr;
+  if (!spec.has(flag::function)) {
+    if (!resolve_script(spec, arguments, call.host, call.client, to))
+      return reply::error(no_such_script);
+  } else if (auto error
+             = resolve_function(spec, arguments, call.host, call.client, to);
+             error.is_error()) {
+    return error;
+  }
   auto is_named = may_name && named.text != nullptr;
   if (is_named)
     sources->push_back(std::move(named));

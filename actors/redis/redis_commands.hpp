@@ -36,6 +36,7 @@ void add_keyspace_commands(command_rows& out);
 void add_cluster_commands(command_rows& out);
 void add_sentinel_commands(command_rows& out);
 void add_script_commands(command_rows& out);
+void add_function_commands(command_rows& out);
 void add_combining_commands(command_rows& out);
 
 /// A command line and its table row, which is looked up once.
@@ -157,7 +158,8 @@ inline constexpr const char* cross_slot_error
 /// 0, and `reply::null_array` has 1.
 inline constexpr int64_t no_reply_marker = 2;
 
-/// Nothing is sent for this reply, so its connection must be closing.
+/// Nothing is sent for this reply: the connection is closing, or the command
+/// has sent its replies itself.
 inline core::reply no_reply() {
   return {core::reply::kind::nil, no_reply_marker, {}, {}};
 }

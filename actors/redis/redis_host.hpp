@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -50,9 +51,26 @@ struct redis_client {
   /// After READONLY.
   bool accepts_stale_reads = false;
   bool is_on_sentinel_port = false;
+  /// The node then answers only for its own slots and subscribers.
+  bool is_on_cluster_port = false;
+  /// After CLIENT REPLY OFF, and after CLIENT REPLY SKIP.
+  bool wants_no_replies = false;
+  bool skips_next_reply = false;
+  /// From CLIENT SETINFO.
+  std::string library;
+  std::string library_version;
+  /// The members whose tracking clients send this one their invalidations.
+  std::set<core::member_index> redirecting_members;
   /// False once it has gone: what takes long is to end then.
   std::shared_ptr<bool> is_there = std::make_shared<bool>(true);
 };
+
+/// For HELLO and INFO.
+inline const char* mode_of(bool is_on_sentinel_port, bool is_on_cluster_port) {
+  return is_on_sentinel_port  ? "sentinel"
+         : is_on_cluster_port ? "cluster"
+                              : "standalone";
+}
 
 /// They differ from the placement while a partition moves.
 struct partition_roles {
@@ -102,7 +120,7 @@ public:
   roles(uint32_t /*keyspace*/) const {
     return {};
   }
-  /// Whether clients are told of the slots.
+  /// Whether the clients of the main port are told of the slots.
   virtual bool is_cluster() const {
     return true;
   }

@@ -97,6 +97,8 @@ redis_session::~redis_session() {
 void redis_session::on_transfer(size_t received, size_t sent) {
   auto& statistics = host_.monitor().statistics;
   statistics.bytes_in += received;
+  if (received > 0)
+    scripts_.forget_misses();
   statistics.bytes_out += state_->has_left ? 0 : sent;
   if (received > 0 && input_bytes() > host_.memory().blocked_input_limit())
     host_.blocked().unblock(
@@ -156,7 +158,8 @@ bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
   auto limit = is_known() ? host_.memory().reply_limit()
                           : core::client_memory::small_bytes;
   command_claim claim;
-  if (!replies.has_room(limit) || !order_.may_start(held_, replies, claim))
+  if (!replies.has_room(limit) || !order_.may_start(held_, replies, claim)
+      || !scripts_.is_ready(*state_, held_))
     return false;
   is_holding_ = false;
   start(claim, replies);
@@ -233,6 +236,7 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
     command.early_replies.swap(early_replies_);
   command.claim = std::move(claim);
   command.is_call = false;
+  command.skips_reply = std::exchange(state_->client.skips_next_reply, false);
   state_->active_us = host_.now_us();
   state_->last_command = spec.name;
   order_.begin(command.number, spec, command.claim);
@@ -338,13 +342,15 @@ void redis_session::end_command(running_command& command, const reply& x,
   }
   order_.end(number, command.claim);
   auto is_early = command.replies_early;
+  auto is_muted = command.skips_reply || state_->client.wants_no_replies;
   auto earlier = std::move(command.early_replies);
   host_.slots().release(command);
   if (!is_early)
-    return finish(number, x, text, earlier);
+    return is_muted ? finish(number, no_reply(), {}, earlier)
+                    : finish(number, x, text, earlier);
   if (x.is_error())
     ++activity().failed;
-  if (!is_no_reply(x))
+  if (!is_muted && !is_no_reply(x))
     write_reply(x, state_->client.protocol, early_replies_);
 }
 

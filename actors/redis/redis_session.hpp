@@ -7,6 +7,7 @@
 #include "covey/actors/redis/command_accounts.hpp"
 #include "covey/actors/redis/command_order.hpp"
 #include "covey/actors/redis/command_slots.hpp"
+#include "covey/actors/redis/peers/script_lookup.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
 #include <memory>
@@ -25,7 +26,10 @@ public:
   ~redis_session() override;
 
   void deliver(core::shared_message_ptr message) {
-    deliver_shared(std::move(message));
+    if (state_->held_messages)
+      state_->held_messages->push_back(std::move(message));
+    else
+      deliver_shared(std::move(message));
   }
   /// Sends a reply before the last one of the running exclusive command.
   void send_ahead(const core::reply& x);
@@ -96,6 +100,7 @@ private:
   std::string early_replies_;
   command_order order_{host_, *state_};
   rate_pause pause_{*this};
+  script_lookup scripts_{host_, *this};
   command_accounts accounts_{host_};
 };
 

@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
+#include "covey/actors/redis/peers/script_lookup.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -100,7 +101,27 @@ reply script_subcommand(redis_host& host, const std::string& user,
                       + "'. Try SCRIPT HELP.");
 }
 
-/// As in Redis, the selected database does not matter.
+void script(redis_call& call) {
+  // A command inside MULTI has no connection, and must reply at once.
+  if (call.connection != nullptr && call.arguments.size() == 2
+      && core::lower(call.arguments[1]) == "kill")
+    return kill_scripts(call);
+  auto result
+    = script_subcommand(call.host, call.client.rights->user(), call.arguments);
+  if (core::lower(call.arguments[1]) != "flush" || result.is_error()
+      || call.client.is_on_cluster_port)
+    return call.done(std::move(result));
+  if (call.connection == nullptr) {
+    flush_scripts_of_peers(call.host, [] {});
+    return call.done(std::move(result));
+  }
+  flush_scripts_of_peers(call.host, [done = std::move(call.done)] {
+    done(reply::ok());
+  });
+}
+
+} // namespace
+
 void kill_scripts(redis_call& call) {
   struct progress {
     size_t left = 0;
@@ -118,17 +139,6 @@ void kill_scripts(redis_call& call) {
         done(std::move(all->result));
     });
 }
-
-void script(redis_call& call) {
-  // A command inside MULTI has no connection, and must reply at once.
-  if (call.connection != nullptr && call.arguments.size() == 2
-      && core::lower(call.arguments[1]) == "kill")
-    return kill_scripts(call);
-  call.done(
-    script_subcommand(call.host, call.client.rights->user(), call.arguments));
-}
-
-} // namespace
 
 void add_script_commands(command_rows& out) {
   auto add

@@ -105,6 +105,10 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
   auto result = core::on_rows::run(*command, db, line);
   if (db.status() != core::operation_status::ok)
     return reply::error("ERR " + db.error());
+  if (command->has(flag::publishes) && !result.is_error()
+      && context.audience != nullptr)
+    result.number
+      = context.audience->count(context.keyspace, db.events().messages.back());
   return result;
 }
 
@@ -159,6 +163,40 @@ bool resolve_script(const core::command_spec& spec,
   return true;
 }
 
+reply resolve_function(const core::command_spec& spec,
+                       std::vector<std::string>& arguments, redis_host& host,
+                       const redis_client& client, call_source* named) {
+  auto& cache = host.scripts().functions;
+  const function_cache::callable* found = nullptr;
+  for (auto keyspace : function_keyspaces(host, client)) {
+    if (const auto& error = cache.copy_of(keyspace).error; error.is_error())
+      return error;
+    if ((found = cache.find(keyspace, arguments[1])) != nullptr)
+      break;
+  }
+  if (found == nullptr)
+    return reply::error("ERR Function not found");
+  if (const auto* error = key_count_error(arguments))
+    return reply::error(core::to_integer(arguments[2])
+                          ? error
+                          : "ERR Bad number of keys provided");
+  const auto& function = *found->function;
+  if (!spec.writes && (function.flags & core::function_no_writes) == 0)
+    return reply::error(
+      "ERR Can not execute a script with write flag using *_ro command.");
+  auto& [source, was_named] = *found->library;
+  if (named != nullptr)
+    *named = {source.name, source.text, !std::exchange(was_named, true)};
+  arguments[1] = named != nullptr ? source.name : *source.text;
+  if (named != nullptr || core::checks_rights(arguments[1]))
+    core::attach_rights(arguments[1], *client.rights, client.database);
+  arguments.push_back(static_cast<char>(function.flags) + function.name);
+  if (auto* trace = host.traces().current();
+      trace != nullptr && trace->script.empty())
+    trace->script = function.name;
+  return {};
+}
+
 const char* key_count_error(const std::vector<std::string>& arguments) {
   auto keys = core::to_integer(arguments[2]);
   return !keys       ? core::not_an_integer
@@ -211,7 +249,10 @@ reply run_script_on_rows(core::database& db,
   reply_limits of_reply;
   // As in Redis, a script without a header is exempt once it has written.
   auto header = known != nullptr ? *known : core::read_script_header(*source);
-  db.notes().is_draining = header.allows_oom;
+  db.notes().is_draining
+    = header.allows_oom
+      || (header.is_library
+          && (arguments.back()[0] & core::function_allows_oom) != 0);
   auto run = [&db, &of_reply, has_header = header.size != 0,
               may_flush = !spec.has(flag::hidden)](
                const std::vector<std::string>& line, bool reads_only) {

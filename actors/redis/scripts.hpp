@@ -11,6 +11,7 @@
 
 namespace covey::redis {
 
+struct redis_call;
 struct redis_client;
 
 class redis_host;
@@ -43,6 +44,16 @@ core::reply run_script_on_rows(core::database& db,
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments, redis_host& host,
                     const redis_client& client, call_source* named = nullptr);
+
+/// As `resolve_script`, for FCALL and FCALL_RO: turns `arguments` into a call
+/// of the function's library. Returns an error, or nil.
+core::reply resolve_function(const core::command_spec& spec,
+                             std::vector<std::string>& arguments,
+                             redis_host& host, const redis_client& client,
+                             call_source* named);
+
+/// SCRIPT KILL. As in Redis, the selected database does not matter.
+void kill_scripts(redis_call& call);
 
 /// Adds every command that runs at the data, including scripts.
 void register_procedures(core::procedure_table& table);

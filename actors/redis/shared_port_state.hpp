@@ -3,7 +3,9 @@
 #pragma once
 
 #include "covey/actors/node/guarded.hpp"
+#include "covey/actors/redis/peers/cluster_subscribers.hpp"
 #include "covey/core/cluster/access/login_limiter.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/flow/budget_share.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/pubsub/subscription_quota.hpp"
@@ -31,7 +33,8 @@ struct shared_port_state {
       std::make_shared<core::node_budget>(client_bytes, workers)),
       unsent_messages(
         std::make_shared<core::node_budget>(message_bytes, workers)),
-      has_subscribers(workers), users(core::user_accounts{max_clients}) {}
+      has_subscribers(workers), cluster_ports(core::max_members),
+      users(core::user_accounts{max_clients}) {}
 
   const std::shared_ptr<core::node_budget> client_buffers;
   const std::shared_ptr<core::node_budget> unsent_messages;
@@ -39,6 +42,15 @@ struct shared_port_state {
   size_t tracking_table_bytes = 64 << 20;
   /// By worker.
   std::vector<std::atomic<bool>> has_subscribers;
+  const std::shared_ptr<known_subscribers> subscribers
+    = std::make_shared<known_subscribers>();
+  /// This node's announced port for cluster clients, or 0, and whether the
+  /// cluster map of the main port names such ports. Set before the workers
+  /// start.
+  uint16_t cluster_port = 0;
+  bool advertises_cluster_ports = false;
+  /// Those of the other members; 0: none is known.
+  std::vector<std::atomic<uint16_t>> cluster_ports;
   /// Connections in MONITOR, and connections with CLIENT TRACKING.
   std::atomic<uint32_t> monitors{0};
   std::atomic<uint32_t> tracking_clients{0};

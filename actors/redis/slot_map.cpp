@@ -195,6 +195,22 @@ std::vector<slot_run> slot_map(const redis_host& host,
   return result;
 }
 
+std::shared_ptr<const slot_set> own_slots(const redis_host& host,
+                                          const redis_client& client) {
+  auto scope = scope_of(host, client);
+  const auto* ks = host.view().find_keyspace(scope.keyspace);
+  if (!client.is_on_cluster_port || ks == nullptr)
+    return nullptr;
+  auto result = std::make_shared<slot_set>();
+  for (const auto& run : has_leaders(host, ks->id)
+                           ? partition_runs(host, *ks, false)
+                           : runs_of(host, *ks, uses_local_level(host, scope)))
+    if (run.home == host.self())
+      *result |= ~slot_set{} >> (core::slot_count - 1 - run.last + run.first)
+                                  << run.first;
+  return result->all() ? nullptr : result;
+}
+
 member_index sentinel_master(const redis_host& host) {
   auto id = core::keyspace_id(host.databases().front());
   if (has_leaders(host, id))

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/actors/redis/redis_host.hpp"
 
 namespace covey::redis {
@@ -19,6 +20,12 @@ struct slot_run {
 /// that clients may use has at least one slot, or is listed as a replica.
 std::vector<slot_run> slot_map(const redis_host& host,
                                const redis_client& client);
+
+/// The slots whose keys this node counts and lists for the client; null: all.
+/// The slot that the map gives to a member that leads nothing stays with its
+/// leader, so that all nodes agree.
+std::shared_ptr<const slot_set> own_slots(const redis_host& host,
+                                          const redis_client& client);
 
 /// This node, and the connected members that have a Redis port.
 std::vector<core::member_index> redis_members(const redis_host& host);

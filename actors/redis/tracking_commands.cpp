@@ -28,7 +28,7 @@ reply parse_tracking(const std::vector<std::string>& line,
       auto id = core::to_integer(line[++i]);
       if (!id)
         return reply::error(core::not_an_integer);
-      out.redirect = *id > 0 ? static_cast<uint64_t>(*id) : UINT64_MAX;
+      out.redirect.client = *id > 0 ? static_cast<uint64_t>(*id) : UINT64_MAX;
     } else if (option == "prefix" && has_value) {
       out.prefixes.insert(line[++i]);
     } else if (option == "bcast") {
@@ -127,24 +127,17 @@ void set_tracking(redis_call& call) {
   }
   if (options.is_broadcast && options.prefixes.empty())
     options.prefixes.emplace();
-  if (options.redirect == 0)
+  if (options.redirect.client == 0)
     return begin_tracking(host, call.client.id, std::move(options),
                           std::move(call.done));
-  // Another user could otherwise flood a connection until it is closed.
-  host.workers().sum(
-    [id = options.redirect,
-     user = call.client.rights->user()](redis_host& worker) {
-      auto i = worker.sessions().find(id);
-      return i != worker.sessions().end()
-                 && i->second->client().rights->user() == user
-               ? 1
-               : 0;
-    },
-    [&host, client = call.client.id, options,
-     done = std::move(call.done)](int64_t found) {
-      if (found == 0)
+  find_target(
+    host, options.redirect.client, call.client.rights->user(),
+    [&host, client = call.client.id, options, done = std::move(call.done)](
+      std::optional<tracking_target> found) mutable {
+      if (!found)
         return done(reply::error(
           "ERR The client ID you want redirect to does not exist"));
+      options.redirect = *found;
       begin_tracking(host, client, options, done);
     });
 }
@@ -172,8 +165,9 @@ reply set_caching(redis_call& call) {
 
 reply tracking_redirect(redis_call& call) {
   const auto* state = call.host.pubsub().tracking().find(call.client.id);
-  return reply::integer(
-    state != nullptr ? static_cast<int64_t>(state->options.redirect) : -1);
+  return reply::integer(state != nullptr
+                          ? static_cast<int64_t>(state->options.redirect.client)
+                          : -1);
 }
 
 reply tracking_info(redis_call& call) {

@@ -16,11 +16,13 @@ public:
   explicit content_digest(uint64_t start_ms) : start_ms_(start_ms) {}
 
   void add(const backup_row& row);
-  /// Ignores keys that may have expired by `now_ms`, since only one of the
-  /// scans may have seen them.
+  /// Ignores keys and hash fields that may have expired by `now_ms`, since only
+  /// one of the scans may have seen them.
   bool matches(const content_digest& other, uint64_t now_ms) const;
 
 private:
+  uint64_t& sum_of(uint64_t expires_at_ms);
+
   uint64_t start_ms_;
   /// By the minute of expiry.
   std::map<uint64_t, uint64_t> sums_;

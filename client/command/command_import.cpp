@@ -179,7 +179,7 @@ void import_run::take_line(std::string_view line) {
 }
 
 std::string import_run::type_refusal(std::string_view value) {
-  auto why = leaderless_refusal(core::kind_of(value));
+  auto why = core::leaderless_refusal(value);
   if (!why.empty() && !is_leaderless_) {
     auto status = kv_.describe(opts_.request);
     const auto* keyspace = find_keyspace(status, opts_.request.keyspace);

@@ -6,6 +6,7 @@
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/rdb/encoding.hpp"
 #include "covey/core/redis/rdb/parts.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
@@ -44,6 +45,14 @@ public:
       = core::visible_value(*record, {row.part == 0 ? wall_clock_ms() : 0, 0});
     if (!state.value)
       return std::string{};
+    if (auto catalog = row.key == core::function_catalog_key
+                         ? core::decode_function_catalog(*state.value)
+                         : std::nullopt) {
+      std::string records;
+      for (const auto& [name, library] : catalog->libraries)
+        records += core::rdb::library_record(library.source);
+      return records;
+    }
     if (row.part == 0)
       return core::rdb::key_record(row.key, *state.value, state.expires_at_ms);
     if (row.begins_key())

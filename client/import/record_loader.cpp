@@ -50,7 +50,7 @@ void record_loader::add_whole(std::string key, std::string record) {
     record = without_entries(std::move(record), wall_clock_ms());
   auto elements = elements_of(record);
   if (elements && !takes_parts_
-      && !leaderless_refusal(elements->kind).empty()) {
+      && !leaderless_refusal(elements->kind, elements->items).empty()) {
     open_ = {std::move(key)};
     return close_key(record);
   }
@@ -107,8 +107,8 @@ void record_loader::take_part(std::string record) {
       });
     return;
   }
-  auto why
-    = leaderless_refusal(elements_of(record).value_or(record_elements{}).kind);
+  auto elements = elements_of(record).value_or(record_elements{});
+  auto why = leaderless_refusal(elements.kind, elements.items);
   open_.bytes += record.size();
   open_.records.push_back(std::move(record));
   if (!why.empty()) {

@@ -32,7 +32,9 @@ size_t row_sweeper::expire(database& db, size_t budget) {
   auto generation = db.totals().generation;
   std::vector<std::pair<uint64_t, std::string>> due;
   auto next_ms = UINT64_MAX;
-  db.scan_rows(row_key::expiry(generation, db.notes().next_expiry_ms, {}),
+  // A hash with further fields to expire lowers it again.
+  auto first_ms = std::exchange(db.notes().next_expiry_ms, UINT64_MAX);
+  db.scan_rows(row_key::expiry(generation, first_ms, {}),
                row_key::expiry(generation, UINT64_MAX, {}),
                [&](std::string_view row, std::string_view) {
                  byte_reader in{row.substr(row_key::kind_prefix_bytes)};
@@ -47,7 +49,10 @@ size_t row_sweeper::expire(database& db, size_t budget) {
   size_t count = 0;
   std::string_view value;
   const auto& locks = db.notes().locks;
-  for (; count < due.size() && db.reads().bytes < max_swept_bytes; ++count) {
+  const auto& deleted = db.changes().changes();
+  for (; count < due.size() && db.reads().bytes < max_swept_bytes
+         && deleted.size() <= 3 * count + budget;
+       ++count) {
     const auto& [at_ms, key] = due[count];
     auto slot = db.context().slot_for(key);
     if (locks.is_in_use() && locks.is_locked(row_key::place(slot, key)))
@@ -57,10 +62,12 @@ size_t row_sweeper::expire(database& db, size_t budget) {
     else // A split has moved the key.
       db.put_row(row_key::expiry(generation, at_ms, key), {});
   }
-  if (db.status() == operation_status::ok)
-    db.notes().next_expiry_ms
-      = count < due.size() ? std::min(due[count].first, next_ms) : next_ms;
-  return count;
+  if (count < due.size())
+    next_ms = std::min(due[count].first, next_ms);
+  auto& noted_ms = db.notes().next_expiry_ms;
+  noted_ms = std::min(noted_ms,
+                      db.status() == operation_status::ok ? next_ms : first_ms);
+  return std::max(count, deleted.size() / 3);
 }
 
 void row_sweeper::read_list() {
@@ -148,7 +155,9 @@ size_t row_sweeper::collect(size_t budget) {
 size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
   size_t count = 0;
   if (context.may_expire && rows_.notes().next_expiry_ms <= context.now_ms) {
-    rows_.atomically(context_for_chores(context), [&](database& db) {
+    auto sweeping = context_for_chores(context);
+    sweeping.fields_to_sweep = budget;
+    rows_.atomically(sweeping, [&](database& db) {
       count = expire(db, budget);
     });
   }

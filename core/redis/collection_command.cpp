@@ -156,6 +156,11 @@ reply scan_items(const command_call& x, collection_access& from,
   // Redis reads the options only if the key exists.
   for (size_t i = 3; i < xs.size() && from.size() > 0; i += 2) {
     auto option = lower(xs[i]);
+    if (option == "novalues" && lower(xs[0]) == "hscan") {
+      with_values = false;
+      --i;
+      continue;
+    }
     if (i + 1 == xs.size() || (option != "match" && option != "count"))
       return reply::error(syntax_error);
     if (option == "match")

@@ -28,14 +28,15 @@ std::vector<command_rule> listed_rules() {
                          "readonly", "readwrite",   "role",
                          "select",   "sentinel",    "sunsubscribe",
                          "time",     "unsubscribe", "unwatch",
-                         "wait"});
+                         "wait",     "waitaof"});
   subcommands(need::login, "acl", {"help", "whoami"});
   subcommands(need::login, "client",
               {"caching", "getname", "getredir", "help", "id", "info",
-               "no-evict", "no-touch", "setinfo", "setname", "tracking",
-               "trackinginfo"});
-  subcommands(need::login, "cluster",
-              {"info", "keyslot", "myid", "nodes", "shards", "slots"});
+               "no-evict", "no-touch", "reply", "setinfo", "setname",
+               "tracking", "trackinginfo"});
+  subcommands(
+    need::login, "cluster",
+    {"info", "keyslot", "myid", "myshardid", "nodes", "shards", "slots"});
   subcommands(need::login, "command",
               {"count", "docs", "getkeys", "help", "info", "list"});
   subcommands(need::login, "config", {"get"});
@@ -45,6 +46,10 @@ std::vector<command_rule> listed_rules() {
     need::read, "pubsub",
     {"channels", "help", "numpat", "numsub", "shardchannels", "shardnumsub"});
   subcommands(need::read, "script", {"exists", "load"});
+  subcommands(need::read, "function", {"dump", "help", "list", "stats"});
+  subcommands(need::write, "function", {"delete", "load", "restore"});
+  subcommands(need::keyspace_admin, "function", {"flush"});
+  subcommands(need::cluster_admin, "function", {"kill"});
   commands(need::write, {"publish", "spublish"});
   commands(need::copy, {"copy"});
   commands(need::move, {"move"});

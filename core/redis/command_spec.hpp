@@ -106,6 +106,8 @@ enum : uint64_t {
   /// COMMAND lists these in the categories @pubsub and @scripting.
   about_pubsub = 1ULL << 36,
   about_scripts = 1ULL << 37,
+  /// A script whose first argument names a function of a library.
+  function = 1ULL << 38,
 };
 
 } // namespace command_flag

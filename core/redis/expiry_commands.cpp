@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/redis/expiry_conditions.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 
 namespace covey::core {
@@ -23,47 +24,11 @@ std::optional<int64_t> expiry(std::string_view unit, std::string_view text,
 
 namespace {
 
-/// Conditions of EXPIRE and its like.
-struct expiry_conditions {
-  bool never = false;
-  bool expires = false;
-  bool later = false;
-  bool sooner = false;
-
-  /// Why `xs` has none, or some that exclude each other; empty if all is well.
-  std::string read(const std::vector<std::string>& xs) {
-    for (size_t i = 3; i < xs.size(); ++i) {
-      auto option = lower(xs[i]);
-      auto* flag = option == "nx"   ? &never
-                   : option == "xx" ? &expires
-                   : option == "gt" ? &later
-                   : option == "lt" ? &sooner
-                                    : nullptr;
-      if (flag == nullptr)
-        return "ERR Unsupported option " + xs[i];
-      *flag = true;
-    }
-    if (never && (expires || later || sooner))
-      return "ERR NX and XX, GT or LT options at the same time are not "
-             "compatible";
-    return later && sooner
-             ? "ERR GT and LT options at the same time are not compatible"
-             : "";
-  }
-  /// `now_ms`: when it expires, 0: never.
-  bool hold(uint64_t now_ms, int64_t next_ms) const {
-    auto now = static_cast<int64_t>(now_ms);
-    return (!never || now == 0) && (!expires || now != 0)
-           && (!later || (now != 0 && next_ms > now))
-           && (!sooner || now == 0 || next_ms < now);
-  }
-};
-
 /// `scale`: milliseconds of a unit; `base`: since when they count.
 reply expire(const command_call& x, int64_t scale, int64_t base_ms) {
   auto name = lower(x.arguments.front());
   expiry_conditions only;
-  if (auto why = only.read(x.arguments); !why.empty())
+  if (auto why = only.read(x.arguments, x.arguments.size()); !why.empty())
     return reply::error(std::move(why));
   auto at_ms = to_integer(x.arguments[2]);
   if (!at_ms)

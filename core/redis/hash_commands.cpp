@@ -119,7 +119,7 @@ reply hdel(const command_call& x, collection_access& items) {
 /// Stores what a number has become.
 reply set_number(const command_call& x, collection_access& items,
                  const std::string& text, reply answer) {
-  items.put(x.arguments[2], text);
+  items.update(x.arguments[2], text);
   return answer;
 }
 

@@ -56,6 +56,10 @@ std::string default_label(const key_change& x) {
       return "xexpired";
     case change_action::evicted:
       return "eevicted";
+    case change_action::fields_expired:
+      return "Hhexpired";
+    case change_action::last_field_expired:
+      return "Hhexpired gdel";
     case change_action::unknown:
       return no_event;
     default:
@@ -166,9 +170,13 @@ void notification_flags::add_messages(
   for (size_t start = 0; start < label.size();) {
     auto end = std::min(label.find(' ', start + 1), label.size());
     auto event = label.substr(start + 1, end - start - 1);
-    if (has(label[start]) && has('K'))
+    // Redis has this event in the class of hashes, and Valkey in that of
+    // expiry.
+    auto is_wanted
+      = label[start] == 'H' ? has('h') || has('x') : has(label[start]);
+    if (is_wanted && has('K'))
       out.push_back({"__keyspace@" + suffix + x.key, event});
-    if (has(label[start]) && has('E'))
+    if (is_wanted && has('E'))
       out.push_back({("__keyevent@" + suffix).append(event), x.key});
     start = end + 1;
   }

@@ -25,7 +25,9 @@ script_header read_script_header(std::string_view source) {
     return invalid_header("ERR Unexpected engine in script shebang: ", engine);
   while (!rest.empty()) {
     auto option = take_until(rest, spaces);
-    if (option.empty())
+    auto names_library = option.substr(0, 8) == "library=";
+    result.is_library = result.is_library || names_library;
+    if (option.empty() || names_library)
       continue;
     if (option.substr(0, flags_option.size()) != flags_option)
       return invalid_header("ERR Unknown lua shebang option: ", option);

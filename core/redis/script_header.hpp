@@ -15,6 +15,9 @@ struct script_header {
   /// Redis 7.0's error reply if the header is invalid.
   std::string error;
   bool allows_oom = false;
+  /// The script registers functions. The last argument of a call is the flags
+  /// of a function (one byte) and its name.
+  bool is_library = false;
 };
 
 script_header read_script_header(std::string_view source);

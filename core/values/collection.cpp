@@ -1,6 +1,7 @@
 #include "covey/core/values/collection.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <algorithm>
 #include <array>
@@ -85,11 +86,27 @@ std::string unpack_string(std::string value) {
   return value;
 }
 
-std::string leaderless_refusal(value_kind kind) {
-  if (kind <= value_kind::set)
+bool has_expiring_fields(value_kind kind, const collection_items& items) {
+  return kind == value_kind::hash
+         && std::any_of(items.begin(), items.end(), [](const auto& x) {
+              return decode_hash_value(x.second).expires_at_ms != 0;
+            });
+}
+
+std::string leaderless_refusal(value_kind kind, const collection_items& items) {
+  auto expires = has_expiring_fields(kind, items);
+  if (kind <= value_kind::set && !expires)
     return {};
   return std::string{"a "} + to_string(kind)
+         + (expires ? " with expiring fields" : "")
          + " needs a keyspace with the policy 'linearizable'";
+}
+
+std::string leaderless_refusal(std::string_view packed_value) {
+  auto kind = kind_of(packed_value);
+  auto fields = decode_items(packed_value, value_kind::hash);
+  return leaderless_refusal(kind,
+                            std::move(fields).value_or(collection_items{}));
 }
 
 std::optional<collection_items>

@@ -37,9 +37,6 @@ std::string pack_string(std::string text);
 std::string unpack_string(std::string value);
 bool is_escaped_string(std::string_view value);
 
-/// Why a leaderless keyspace cannot hold this type; empty if it can.
-std::string leaderless_refusal(value_kind kind);
-
 /// Fields and what they hold, sorted; members of a set hold nothing. Views
 /// point into what they were made of.
 using collection_items
@@ -50,6 +47,13 @@ using collection_items
 std::optional<collection_items>
 decode_items(std::optional<std::string_view> value, value_kind kind);
 std::string encode_items(const collection_items& items, value_kind kind);
+
+/// Whether it is a hash in which some field has an expiry time.
+bool has_expiring_fields(value_kind kind, const collection_items& items);
+
+/// Why a leaderless keyspace cannot hold such a value; empty if it can.
+std::string leaderless_refusal(value_kind kind, const collection_items& items);
+std::string leaderless_refusal(std::string_view packed_value);
 
 /// What a field is to hold; nothing: it goes.
 using item_changes

@@ -17,6 +17,10 @@ public:
   virtual std::optional<std::string_view> find(std::string_view field) = 0;
   /// Returns true if the field is new. `field` must outlive this object.
   virtual bool put(std::string_view field, std::string_view value) = 0;
+  /// As `put`, but a field of a hash keeps its expiry time.
+  virtual void update(std::string_view field, std::string_view value) {
+    put(field, value);
+  }
   /// Returns true if the field existed. `field` must outlive this object.
   virtual bool erase(std::string_view field) = 0;
   /// Sorted by field.

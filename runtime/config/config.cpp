@@ -366,6 +366,7 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
     input.finish(file);
   if (!input.errors.empty())
     return failed(std::move(input.errors));
+  derive_cluster_port(presets, input.draft.config);
   derive_memory(input.draft.config, input.draft.given, detected_mb, machine_mb);
   if (line.dump)
     return printed(dump_text(input.draft));

@@ -112,6 +112,11 @@ struct node_config {
   uint64_t configured_hash = 0;
   /// --restored: the data directory is a copy, and may lack recent writes.
   bool restored = false;
+  /// No setting names `redis.cluster-port`, so the node does without the port
+  /// if it is taken.
+  bool is_cluster_port_implied = false;
+  /// The cluster map of `redis.port` names the cluster ports.
+  bool advertises_cluster_port = false;
   /// False if all settings come from flags, the environment and defaults.
   bool has_file = true;
   /// Doubts about the settings that do not stop the node, for its log.

@@ -93,6 +93,11 @@ private:
     if (x.sentinel_port != 0 && (x.port == 0 || x.port == x.sentinel_port))
       problem("redis.sentinel-port needs a redis.port with a different number; "
               "set both");
+    if (x.cluster_port != 0
+        && (x.port == 0 || x.cluster_port == x.port
+            || x.cluster_port == x.sentinel_port))
+      problem("redis.cluster-port needs a redis.port, and a number of its own; "
+              "set both");
     if (x.port != 0
         && (x.port == config_.node.port || x.port == config_.http.port))
       problem("redis.port = " + std::to_string(x.port)

@@ -1,5 +1,8 @@
 #include "covey/runtime/config/config_shortcuts.hpp"
 
+#include "covey/runtime/config/config_cluster.hpp"
+
+#include <algorithm>
 #include <set>
 
 namespace covey::runtime {
@@ -74,6 +77,29 @@ implied_settings preset_settings(const text_list& names) {
                 + "\" is unknown; use redis, memcached or dynamodb, or several "
                   "of them with commas"};
   return {out, {}};
+}
+
+void derive_cluster_port(const text_list& presets, node_config& config) {
+  // Redis Cluster has its bus at an offset of 10,000.
+  constexpr uint32_t offset = 11'000;
+  auto& redis = config.redis;
+  const auto& written = config.written_settings;
+  if (written.count("redis.cluster-port") > 0) {
+    config.advertises_cluster_port = redis.cluster_port != 0;
+    return;
+  }
+  // Elsewhere a firewall or a port mapping may keep the cluster clients of an
+  // older configuration from reaching a new port.
+  config.advertises_cluster_port
+    = redis.cluster && written.count("redis.cluster") > 0
+      && is_loopback(listen_host(config.node, redis))
+      && redis.announce_address.empty() && redis.announce_port == 0;
+  config.is_cluster_port_implied
+    = redis.port != 0 && redis.port + offset <= UINT16_MAX
+      && (config.advertises_cluster_port
+          || std::count(presets.begin(), presets.end(), "redis") > 0);
+  if (config.is_cluster_port_implied)
+    redis.cluster_port = static_cast<uint16_t>(redis.port + offset);
 }
 
 } // namespace covey::runtime

@@ -20,4 +20,8 @@ struct implied_settings {
 /// Several presets give each protocol its own keyspaces, and open the console.
 implied_settings preset_settings(const text_list& names);
 
+/// Sets `redis.cluster-port` unless a setting does, and decides who is sent
+/// there. Call it once all settings are read.
+void derive_cluster_port(const text_list& presets, node_config& config);
+
 } // namespace covey::runtime

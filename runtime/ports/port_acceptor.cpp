@@ -19,12 +19,12 @@ port_acceptor::port_acceptor(worker_actors brokers, const port_config& config,
               }}),
     last_id_(uint64_t{node->self} << 40) {}
 
-void port_acceptor::accept(int socket, bool is_on_second_socket) {
+void port_acceptor::accept(int socket, int listener) {
   auto chosen = balance_.assign();
   accepted_client x;
   x.socket = std::make_shared<caf::detail::socket_guard>(socket);
   x.id = ++last_id_;
-  x.is_on_second_socket = is_on_second_socket;
+  x.listener = listener;
   auto limit = max_clients_.get();
   if (*clients_ < (takes_extra_clients_
                      ? core::user_accounts::connections_of_all_users(limit)

@@ -26,7 +26,7 @@ struct accepted_client {
   std::shared_ptr<void> admission;
   /// The node has `max_clients` connections already.
   bool is_extra = false;
-  bool is_on_second_socket = false;
+  int listener = -1;
   /// If the node is full: the brokers that have not tried to make room yet.
   std::vector<caf::actor> other_brokers;
 };
@@ -40,7 +40,7 @@ public:
                 const node_context_ptr& node);
 
   /// Takes over `socket`.
-  void accept(int socket, bool is_on_second_socket);
+  void accept(int socket, int listener);
 
 private:
   worker_actors brokers_;

@@ -189,13 +189,12 @@ void port_broker::listen(const worker_actors& brokers) {
   auto settings = connection_settings();
   auto acceptor
     = std::make_shared<port_acceptor>(brokers, config_, worker_.node);
-  for (auto listener : {config_.socket, config_.second_socket}) {
-    if (listener < 0)
-      continue;
-    settings.hand_off
-      = [acceptor, is_second = listener != config_.socket](int socket) {
-          acceptor->accept(socket, is_second);
-        };
+  auto listeners = config_.other_sockets;
+  listeners.push_back(config_.socket);
+  for (auto listener : listeners) {
+    settings.hand_off = [acceptor, listener](int socket) {
+      acceptor->accept(socket, listener);
+    };
     auto doorman
       = network::make_shared_doorman(socket_loop(loop_), listener, settings);
     if (!doorman)
@@ -231,11 +230,10 @@ void port_broker::welcome(accepted_client accepted) {
   auto x = socket->hdl();
   self_.add_scribe(socket);
   self_.configure_read(x, caf::io::receive_policy::at_most(max_read_bytes));
-  auto session
-    = accepted.admission ? protocol_.open_session(
-        {accepted.id, connections_.address_of(x), accepted.is_extra,
-         connections_.output_handler(x), accepted.is_on_second_socket})
-                         : nullptr;
+  auto session = accepted.admission ? protocol_.open_session(
+                   {accepted.id, connections_.address_of(x), accepted.is_extra,
+                    connections_.output_handler(x), accepted.listener})
+                                    : nullptr;
   if (session)
     return connections_.add(std::move(socket), descriptor, std::move(session),
                             std::move(accepted.admission));

@@ -12,10 +12,12 @@
 #include <caf/detail/socket_guard.hpp>
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace covey::runtime {
 
@@ -27,9 +29,9 @@ struct port_config {
   /// its backlog during a restart.
   int socket = -1;
   std::optional<caf::detail::socket_guard> socket_owner;
-  /// Another listening socket, whose clients share the limits; or -1.
-  int second_socket = -1;
-  std::optional<caf::detail::socket_guard> second_socket_owner;
+  /// Further listening sockets, whose clients share the limits.
+  std::vector<int> other_sockets;
+  std::deque<caf::detail::socket_guard> other_socket_owners;
   /// Null: plain connections.
   network::tls_context_ptr tls;
   /// limits.client-answer-mb.
@@ -55,7 +57,8 @@ struct new_client {
   bool is_extra = false;
   /// For `port_session::services`.
   std::function<void()> on_output;
-  bool is_on_second_socket = false;
+  /// The listening socket that has accepted the client.
+  int listener = -1;
 };
 
 /// One worker's part of a port. Only that worker's thread calls it.

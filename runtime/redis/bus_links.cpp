@@ -8,14 +8,12 @@ namespace covey::runtime {
 
 void bus_links::up(core::member_index peer, gossip_link_actor link) {
   links_[peer] = std::move(link);
-  bus_.connect(peer);
-  changes_.exchange.connect(peer);
+  hub_.connect(peer);
 }
 
 void bus_links::down(core::member_index peer) {
   links_.erase(peer);
-  bus_.disconnect(peer);
-  changes_.peer_lost(peer);
+  hub_.disconnect(peer);
 }
 
 void bus_links::drop_removed(const core::cluster_view& view) {

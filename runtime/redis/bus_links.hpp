@@ -13,7 +13,7 @@ namespace covey::runtime {
 class bus_links {
 public:
   bus_links(redis::pubsub_hub& hub, node_context_ptr node)
-    : bus_(hub.bus()), changes_(hub.changes()), node_(std::move(node)) {}
+    : hub_(hub), bus_(hub.bus()), node_(std::move(node)) {}
 
   void up(core::member_index peer, gossip_link_actor link);
   void down(core::member_index peer);
@@ -22,8 +22,8 @@ public:
   void flush();
 
 private:
+  redis::pubsub_hub& hub_;
   core::message_bus& bus_;
-  redis::key_notifications& changes_;
   node_context_ptr node_;
   std::map<core::member_index, gossip_link_actor> links_;
 };

@@ -1,5 +1,6 @@
 #include "covey/runtime/redis/redis_gateway.hpp"
 
+#include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
@@ -30,7 +31,7 @@ caf::behavior redis_gateway_state::start(
                   port_worker{with.node, with.gateway, shared().client_buffers},
                   protocol, *this);
   mail_.emplace(*this, worker.index, worker.count());
-  scripts_.emplace(shared());
+  scripts_.emplace(*this, shared());
   pubsub_.emplace(*this, shared(), worker.index, [this] {
     return !broker_->has_fan_out_time();
   });
@@ -41,6 +42,7 @@ caf::behavior redis_gateway_state::start(
       if (auto reader = caf::actor_cast<caf::actor>(address))
         caf::anon_send(reader, changes_atom::value);
     });
+    node().cluster.partition_hosts.audience->assign(shared().subscribers);
     pubsub_->changes().attach(changes, settings->notifications);
   }
   start_access();
@@ -99,7 +101,8 @@ std::shared_ptr<port_session>
 redis_gateway_state::open_session(new_client accepted) {
   redis::redis_client client;
   client.id = accepted.id;
-  client.is_on_sentinel_port = accepted.is_on_second_socket;
+  client.is_on_sentinel_port = accepted.listener == config().sentinel_socket;
+  client.is_on_cluster_port = accepted.listener == config().cluster_socket;
   client.address = std::move(accepted.address);
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;
@@ -188,6 +191,7 @@ void redis_gateway_state::tick() {
   blocked_.commands.tick();
   pubsub_->surveys().tick();
   monitor_.keys.tick();
+  monitor_.own_keys.tick();
   monitor_.follow_threshold(config().slowlog_us);
   failover().tick();
   if (is_first_worker(node()))
@@ -197,6 +201,7 @@ void redis_gateway_state::tick() {
   links_->drop_removed(view());
   monitor_.statistics.sample(node().wall_us() / 1000);
   scripts_->refresh();
+  scripts_->functions.forget_unused();
   slots_.remove_abandoned(now_us());
   if (!is_first_worker(node()))
     return;

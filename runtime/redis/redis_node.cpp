@@ -15,7 +15,7 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
   view_ = node_->newest_view();
   random_.seed(std::random_device{}());
   failover_.closes_connections = config_->close_when_cut_off;
-  failover_.has_one_master = config_->second_socket >= 0;
+  failover_.has_one_master = config_->sentinel_socket.has_value();
   auto& names = failover_.master_names = config_->sentinel_names;
   if (const auto& cluster = view_->epoch().cluster;
       std::find(names.begin(), names.end(), cluster) == names.end())

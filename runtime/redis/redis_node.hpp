@@ -20,7 +20,15 @@ namespace covey::runtime {
 struct redis_gateway_config : port_config {
   size_t max_key_bytes = 1024;
   core::resp_parser::limits limits;
+  /// These are among `other_sockets`.
+  std::optional<int> sentinel_socket;
+  std::optional<int> cluster_socket;
+  /// Why an implied cluster port is not open, until that is logged.
+  std::string cluster_port_problem;
   bool cluster = true;
+  /// As in `redis::shared_port_state`.
+  uint16_t cluster_port = 0;
+  bool advertises_cluster_ports = false;
   bool close_when_cut_off = true;
   std::vector<std::string> sentinel_names;
   core::notification_flags notifications;

@@ -77,10 +77,10 @@ storage::failure why_not_listening(const node_section& node,
                        "dynamodb.port");
 }
 
-storage::failure why_no_sentinel_port(const node_config& config) {
-  return diagnose_port(listen_host(config.node, config.redis),
-                       config.redis.sentinel_port, "redis.listen-address",
-                       "redis.sentinel-port");
+storage::failure why_no_other_port(const node_config& config, uint16_t port,
+                                   const char* setting) {
+  return diagnose_port(listen_host(config.node, config.redis), port,
+                       "redis.listen-address", setting);
 }
 
 bool can_open_ports(const node_config& config, storage::failure& error) {
@@ -97,12 +97,15 @@ bool can_open_ports(const node_config& config, storage::failure& error) {
       error = why_not_listening(node, section);
     return is_free;
   };
-  if (auto port = config.redis.sentinel_port;
-      port != 0
-      && !network::can_listen(listen_host(node, config.redis), port)) {
-    error = why_no_sentinel_port(config);
-    return false;
-  }
+  for (auto [port, setting] :
+       {std::pair{config.redis.sentinel_port, "redis.sentinel-port"},
+        {config.is_cluster_port_implied ? 0 : config.redis.cluster_port,
+         "redis.cluster-port"}})
+    if (port != 0
+        && !network::can_listen(listen_host(node, config.redis), port)) {
+      error = why_no_other_port(config, port, setting);
+      return false;
+    }
   return can_open(config.redis) && can_open(config.memcached)
          && can_open(config.dynamodb);
 }

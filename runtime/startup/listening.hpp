@@ -17,7 +17,8 @@ storage::failure why_not_listening(const node_section& node,
                                    const memcached_section& memcached);
 storage::failure why_not_listening(const node_section& node,
                                    const dynamodb_section& dynamodb);
-storage::failure why_no_sentinel_port(const node_config& config);
+storage::failure why_no_other_port(const node_config& config, uint16_t port,
+                                   const char* setting);
 
 /// Whether the native port and the protocol ports could be opened now.
 bool can_open_ports(const node_config& config, storage::failure& error);

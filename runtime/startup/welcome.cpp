@@ -25,6 +25,10 @@ public:
     return is_wildcard(host) ? config_.node.address : host;
   }
 
+  bool is_open(uint16_t port) const {
+    return sockets_.count(port) > 0;
+  }
+
   /// For a port that follows the section [security].
   void add(const char* name, const node_address& configured,
            const std::string& command) {
@@ -76,6 +80,8 @@ std::vector<open_port> open_ports(const node_config& config) {
                          ? list.reachable(redis_host)
                          : redis.announce_address,
                        announced_port(redis)));
+  if (list.is_open(redis.cluster_port))
+    list.add("Cluster", {redis_host, redis.cluster_port}, {});
   list.add("Sentinel", {redis_host, redis.sentinel_port}, {});
   node_address at{listen_host(node, config.memcached), config.memcached.port};
   list.add("Memcached", at,

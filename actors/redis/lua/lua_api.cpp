@@ -1,7 +1,9 @@
 #include "covey/actors/redis/lua/lua_api.hpp"
 
+#include "covey/actors/redis/lua/lua_functions.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
 #include "covey/actors/redis/port_access.hpp"
+#include "covey/actors/redis/port_monitor.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -52,6 +54,8 @@ const char* read_line(lua_State* lua, std::vector<std::string>& out) {
 /// redis.pcall.
 int try_command(lua_State* lua) {
   auto& x = client_of(lua);
+  if (x.run == nullptr)
+    return luaL_error(lua, "a library cannot run commands while it is loaded");
   const auto* error = read_line(lua, x.line);
   x.answer
     = error != nullptr ? reply::error(error) : (*x.run)(x.line, x.reads_only);
@@ -139,6 +143,7 @@ constexpr luaL_Reg functions[] = {{"call", call_or_raise},
                                   {"pcall", try_command},
                                   {"acl_check_cmd", acl_check_cmd},
                                   {"setresp", set_protocol},
+                                  {"register_function", register_function},
                                   {"error_reply", error_reply},
                                   {"status_reply", status_reply},
                                   {"sha1hex", sha1hex},
@@ -153,7 +158,7 @@ constexpr std::pair<const char*, int> constants[]
      {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
      {"REPL_NONE", 0},  {"REPL_AOF", 1},
      {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
-     {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x07'00'0f}};
+     {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x07'02'0b}};
 
 } // namespace
 
@@ -172,8 +177,11 @@ void open_redis_api(lua_State* lua, script_client& client) {
     lua_pushinteger(lua, value);
     lua_setfield(lua, -2, name);
   }
-  lua_pushliteral(lua, "7.0.15");
+  lua_pushstring(lua, redis_version);
   lua_setfield(lua, -2, "REDIS_VERSION");
+  // Valkey's name for it.
+  lua_pushvalue(lua, -1);
+  lua_setglobal(lua, "server");
   lua_setglobal(lua, "redis");
 }
 

@@ -18,6 +18,7 @@ using script_command_runner
 
 /// The running script's connection to the data.
 struct script_client {
+  /// Null while a library is being loaded.
   const script_command_runner* run = nullptr;
   bool reads_only = false;
   std::string_view source{};

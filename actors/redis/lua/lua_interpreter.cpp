@@ -1,6 +1,7 @@
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 
 #include "covey/actors/ports/script_share.hpp"
+#include "covey/actors/redis/lua/lua_functions.hpp"
 #include "covey/actors/redis/lua/lua_globals.hpp"
 #include "covey/actors/redis/lua/lua_json.hpp"
 #include "covey/actors/redis/lua/lua_library.hpp"
@@ -48,15 +49,27 @@ std::string shared_limit_advice() {
                + " MB, so retry later or raise its memory limit";
 }
 
-void set_argument_list(lua_State* lua, const char* name,
-                       const std::vector<std::string>& line, size_t first,
-                       size_t last) {
+void push_arguments(lua_State* lua, const std::vector<std::string>& line,
+                    size_t first, size_t last) {
   lua_createtable(lua, static_cast<int>(last - first), 0);
   for (auto i = first; i < last; ++i) {
     push(lua, line[i]);
     lua_rawseti(lua, -2, static_cast<int>(i - first) + 1);
   }
-  set_protected_global(lua, name);
+}
+
+/// A library must not see those of an earlier script.
+void remove_global_arguments(lua_State* lua) {
+  for (const auto* name : {"KEYS", "ARGV"}) {
+    lua_pushnil(lua);
+    set_protected_global(lua, name);
+  }
+}
+
+/// For a call of a library.
+std::string_view function_name(const script_request& request) {
+  std::string_view last = request.line.back();
+  return last.substr(last.empty() ? 0 : 1);
 }
 
 /// Lua's error handler. Stores the position in the lua_Debug of its upvalue.
@@ -86,7 +99,7 @@ class interpreter {
 public:
   struct script {
     core::script_header header;
-    /// The key of its function in the registry.
+    /// The key in the registry of its function, or of a library's table.
     int function = LUA_NOREF;
   };
 
@@ -100,6 +113,11 @@ public:
     return i != by_hash_.end() ? &i->second : nullptr;
   }
   script_outcome run(const script_request& request);
+  std::vector<core::library_function> functions_of(const script& library) {
+    sandbox_.lift_limits();
+    lua_rawgeti(lua_, LUA_REGISTRYINDEX, library.function);
+    return functions_at_top(lua_);
+  }
 
   /// Releases what the last script has left. False if the state must go.
   bool finish() {
@@ -129,12 +147,18 @@ private:
   std::optional<script> load(std::string_view source, std::string& error);
   const script* compile_by_hash(const script_request& request,
                                 std::string& error);
+  /// Returns an error text, or an empty string.
+  std::string load_library(std::string_view source, script& out);
   int call(const script& x, const script_request& request);
-  script_outcome failure(int code, const script_request& request);
+  script_outcome failure(int code, const script& x,
+                         const script_request& request);
 
   uint64_t random_ = 0;
   script_client client_;
   int error_handler_ = LUA_NOREF;
+  /// The key in the registry of a table with the function and the arguments of
+  /// a library's call.
+  int call_frame_ = LUA_NOREF;
   lua_Debug error_position_{};
   /// Those that have arrived without their SHA-1, by source.
   std::unordered_map<std::string, script> scripts_;
@@ -156,6 +180,8 @@ bool interpreter::open() {
     lua_pushlightuserdata(lua_, &error_position_);
     lua_pushcclosure(lua_, note_error_position, 1);
     error_handler_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
+    lua_createtable(lua_, 3, 0);
+    call_frame_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
   };
   return lua_ != nullptr && protect(open_libraries) == 0;
 }
@@ -191,6 +217,11 @@ std::optional<interpreter::script> interpreter::load(std::string_view source,
             "send the source code";
   if (!error.empty())
     return std::nullopt;
+  if (result.header.is_library) {
+    error = load_library(source.substr(result.header.size), result);
+    source_bytes_ += source.size();
+    return error.empty() ? std::optional{std::move(result)} : std::nullopt;
+  }
   auto code = protect([this, &result, &source] {
     if (sandbox_.load(source.substr(result.header.size)) != 0)
       lua_error(lua_);
@@ -207,29 +238,74 @@ std::optional<interpreter::script> interpreter::load(std::string_view source,
   return result;
 }
 
+std::string interpreter::load_library(std::string_view source, script& out) {
+  auto is_compiled = false;
+  // Each thread must get the same functions.
+  random_ = 0;
+  auto code = protect([this, &out, &source, &is_compiled] {
+    if (sandbox_.load(source, "@user_function") != 0)
+      lua_error(lua_);
+    is_compiled = true;
+    remove_global_arguments(lua_);
+    reset_json_settings(lua_);
+    reset_environment(lua_);
+    run_library(lua_);
+    out.function = luaL_ref(lua_, LUA_REGISTRYINDEX);
+  });
+  end_registration(lua_);
+  if (sandbox_.stopped() != lua_sandbox::stop_reason::none)
+    return "ERR Error registering functions: ERR FUNCTION LOAD timeout";
+  if (code == 0)
+    return {};
+  sandbox_.lift_limits();
+  return is_compiled ? "ERR Error registering functions: " + raised_text(lua_)
+                     : "ERR Error compiling function: " + text_at(lua_, -1);
+}
+
 /// Leaves the result or the error on the stack, and returns the status.
 int interpreter::call(const script& x, const script_request& request) {
   auto code = protect([this, &x, &request] {
     const auto& line = request.line;
     auto keys = static_cast<size_t>(core::to_integer(line[2]).value_or(0));
-    set_argument_list(lua_, "KEYS", line, 3, 3 + keys);
-    set_argument_list(lua_, "ARGV", line, 3 + keys, line.size());
     reset_json_settings(lua_);
     lua_rawgeti(lua_, LUA_REGISTRYINDEX, x.function);
+    if (x.header.is_library)
+      select_function(lua_, function_name(request));
     reset_environment(lua_);
+    push_arguments(lua_, line, 3, 3 + keys);
+    auto end = line.size() - (x.header.is_library ? 1 : 0);
+    push_arguments(lua_, line, 3 + keys, std::max(end, 3 + keys));
+    if (!x.header.is_library) {
+      set_protected_global(lua_, "ARGV");
+      return set_protected_global(lua_, "KEYS");
+    }
+    remove_global_arguments(lua_);
+    lua_rawgeti(lua_, LUA_REGISTRYINDEX, call_frame_);
+    lua_insert(lua_, -4);
+    for (int i = 3; i > 0; --i)
+      lua_rawseti(lua_, -1 - i, i);
   });
   if (code != 0)
     return code;
+  auto arguments = x.header.is_library ? 2 : 0;
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX,
+              arguments > 0 ? call_frame_ : x.function);
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, error_handler_);
-  lua_rawgeti(lua_, LUA_REGISTRYINDEX, x.function);
+  lua_insert(lua_, -2);
+  if (arguments > 0) {
+    for (int i = 1; i <= 3; ++i)
+      lua_rawgeti(lua_, -i, i);
+    lua_remove(lua_, -4);
+  }
   if (request.limits.meter != nullptr)
     sandbox_.limit_time(*request.limits.meter);
   else
     sandbox_.limit_time(request.limits.cpu_us);
-  return lua_pcall(lua_, 0, 1, -2);
+  return lua_pcall(lua_, arguments, 1, -2 - arguments);
 }
 
-script_outcome interpreter::failure(int code, const script_request& request) {
+script_outcome interpreter::failure(int code, const script& x,
+                                    const script_request& request) {
   if (sandbox_.stopped() == lua_sandbox::stop_reason::time)
     return {reply::error("ERR Error running script: the script ran for too "
                          "long and was rolled back; the limit is "
@@ -250,8 +326,9 @@ script_outcome interpreter::failure(int code, const script_request& request) {
   auto text = raised_text(lua_);
   if (error_position_.source != nullptr)
     text += " script: "
-            + (request.sha.empty() ? network::sha1(request.line[1])
-                                   : std::string{request.sha})
+            + (x.header.is_library   ? std::string{function_name(request)}
+               : request.sha.empty() ? network::sha1(request.line[1])
+                                     : std::string{request.sha})
             + ", on " + error_position_.source + ':'
             + std::to_string(error_position_.currentline) + '.';
   return {reply::error(std::move(text))};
@@ -264,17 +341,19 @@ script_outcome interpreter::run(const script_request& request) {
                     : compile_by_hash(request, error);
   if (x == nullptr)
     return {reply::error(std::move(error))};
-  if (request.reads_only && x->header.size > 0 && !x->header.no_writes)
+  auto no_writes = x->header.is_library
+                     ? (request.line.back()[0] & core::function_no_writes) != 0
+                     : x->header.no_writes;
+  if (request.reads_only && x->header.size > 0 && !no_writes)
     return {reply::error(
       "ERR Can not execute a script with write flag using *_ro command.")};
-  client_ = {&request.run, request.reads_only || x->header.no_writes,
-             request.line[1]};
+  client_ = {&request.run, request.reads_only || no_writes, request.line[1]};
   random_ = request.random;
   error_position_.source = nullptr;
   auto code = call(*x, request);
   sandbox_.lift_limits();
   if (code != 0 || sandbox_.stopped() != lua_sandbox::stop_reason::none)
-    return failure(code, request);
+    return failure(code, *x, request);
   script_outcome result;
   result.answer = reply_at_top(lua_, client_.protocol, request.of_reply,
                                result.reply_is_too_large);
@@ -315,6 +394,19 @@ const core::script_header* header_of_compiled_script(std::string_view sha) {
   const auto& own = interpreter_of_thread();
   const auto* x = own ? own->find_by_hash(sha) : nullptr;
   return x != nullptr ? &x->header : nullptr;
+}
+
+reply list_functions(const std::string& script,
+                     std::vector<core::library_function>& out) {
+  auto outcome = with_interpreter([&script, &out](interpreter& x) {
+    std::string error;
+    if (const auto* library = x.compile(script, script_limits{}.bytes, error))
+      out = x.functions_of(*library);
+    if (error.empty() && out.empty())
+      error = "ERR No functions registered";
+    return script_outcome{error.empty() ? reply{} : reply::error(error)};
+  });
+  return std::move(outcome.answer);
 }
 
 std::string compile_error(const std::string& source) {

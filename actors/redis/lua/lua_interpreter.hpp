@@ -5,6 +5,7 @@
 #include "covey/actors/redis/lua/lua_api.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
 #include "covey/core/linearizable/rows/work_meter.hpp"
+#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/script_header.hpp"
 
 #include <cstdint>
@@ -50,7 +51,8 @@ struct script_outcome {
 
 // Each thread keeps one Lua state with the scripts that it has compiled. The
 // state is replaced when it has grown large or a script has exceeded a limit.
-// No script can observe an earlier one.
+// No script can observe an earlier one, except through the local variables of
+// its own library.
 
 script_outcome run_lua(const script_request& request);
 
@@ -60,5 +62,10 @@ const core::script_header* header_of_compiled_script(std::string_view sha);
 
 /// The error for a script that does not compile; empty if it does.
 std::string compile_error(const std::string& source);
+
+/// Runs a `function_library::script`, and describes the functions that it
+/// registers. Returns an error, or nil.
+core::reply list_functions(const std::string& script,
+                           std::vector<core::library_function>& out);
 
 } // namespace covey::redis

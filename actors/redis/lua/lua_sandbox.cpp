@@ -56,7 +56,7 @@ void lua_sandbox::limit_time(core::work_meter& meter) {
   check_every(max_block_bytes / largest_block_);
 }
 
-int lua_sandbox::load(std::string_view source) {
+int lua_sandbox::load(std::string_view source, const char* name) {
   struct input {
     lua_sandbox& sandbox;
     std::string_view rest;
@@ -69,7 +69,7 @@ int lua_sandbox::load(std::string_view source) {
     *size = part.size();
     return part.data();
   };
-  return lua_load(lua_, next_part, &in, "@user_script");
+  return lua_load(lua_, next_part, &in, name);
 }
 
 void lua_sandbox::check_every(size_t instructions) {

@@ -54,7 +54,7 @@ public:
     share_.resize(0);
   }
   /// Like luaL_loadbuffer. The result is meaningless if the script is stopped.
-  int load(std::string_view source);
+  int load(std::string_view source, const char* name = "@user_script");
 
   /// For loops in C functions: raises an error if the script is stopped.
   void check_time();

@@ -14,9 +14,9 @@ constexpr size_t read_cost_per_element = 256;
 
 reply entry_writer::assign(std::string_view packed, uint64_t expires_at_ms) {
   auto type = kind_of(packed);
-  if (auto why = leaderless_refusal(type); !why.empty())
-    return reply::error("ERR " + why);
   auto items = decode_items(packed, type).value_or(collection_items{});
+  if (auto why = leaderless_refusal(type, items); !why.empty())
+    return reply::error("ERR " + why);
   auto largest = type == value_kind::string ? packed.size() : 0;
   for (const auto& [name, value] : items)
     largest = std::max({largest, name.size(), value.size()});

@@ -96,7 +96,7 @@ merge_result merge_write::restore(std::string_view payload, bool revives) {
     return malformed("record");
   auto state = visible_value(*saved, {author_.when.now_ms, 0});
   if (state.value)
-    if (auto why = leaderless_refusal(kind_of(*state.value)); !why.empty())
+    if (auto why = leaderless_refusal(*state.value); !why.empty())
       return {merge_refusal::invalid, std::move(why)};
   auto predates_emptying = [this](const sibling& s) {
     return s.stamp <= author_.when.emptied_us;

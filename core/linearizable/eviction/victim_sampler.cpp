@@ -98,6 +98,7 @@ victim_sampler::sample victim_sampler::next(const execution_context& context,
     auto key = row_key::key_at(row_key::place_of_head(row));
     auto head = decode_head(bytes, value);
     if (!head || (needs_ttl && head->expires_at_ms == 0)
+        || key.substr(0, reserved_key_prefix.size()) == reserved_key_prefix
         || rows_.fresh.is_fresh(head->version.counter)
         || !context.serves(row_key::slot_of_head(row), key))
       return;

@@ -45,7 +45,7 @@ void add_part(database& db, key_head& head, const collection_items& items) {
   row_collection rows{db, head.kind, head};
   for (const auto& [field, value] : items)
     rows.put(field, value);
-  head = rows.head();
+  head = rows.finish();
 }
 
 std::string pack_collection(database& db, const key_head& head) {

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/database.hpp"
 
 #include "covey/core/linearizable/rows/data_size.hpp"
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/linearizable/rows/use_table.hpp"
 
@@ -205,7 +206,8 @@ void database::note_change(std::string_view key, key_change::action what,
   if (context_.records_changes)
     notes_.changes.add({what, kind, std::string{key}});
   if (context_.feed.is_on() && kind != value_kind::string)
-    notes_.commands[std::string{key}] = notes_.command;
+    notes_.commands[std::string{key}]
+      = is_expiring_ ? "hexpired" : notes_.command;
   auto& wakes = events_.wakes;
   if (notes_.awaited.contains(key)
       && (wakes.empty() || wakes.back().key != key))
@@ -272,6 +274,15 @@ std::optional<key_head> database::find(std::string_view key,
       remove(key, *head);
     head.reset();
     value = {};
+  } else if (head && head->field_expiry_ms != 0 && context_.may_expire
+             && head->field_expiry_ms <= context_.now_ms) {
+    head->value = value;
+    is_expiring_ = true;
+    auto has_fields = expire_fields(*this, key, *head);
+    is_expiring_ = false;
+    value = {};
+    row = has_fields ? get_row(head_key(key)) : std::nullopt;
+    head = row ? decode_head(*row, value) : std::nullopt;
   }
   return head;
 }
@@ -289,8 +300,8 @@ void database::add_garbage(const std::string& prefix) {
 /// Removes what belongs to `old` and not to `next`.
 void database::unlink(std::string_view key, const key_head& old,
                       const key_head& next) {
-  if (old.expires_at_ms != 0 && old.expires_at_ms != next.expires_at_ms)
-    put_row(row_key::expiry(totals_.generation, old.expires_at_ms, key), {});
+  if (auto due_ms = old.due_ms(); due_ms != 0 && due_ms != next.due_ms())
+    put_row(row_key::expiry(totals_.generation, due_ms, key), {});
   if (old.collection != 0 && old.collection != next.collection)
     add_garbage(row_key::elements(totals_.generation, old.collection));
 }
@@ -324,16 +335,18 @@ void database::store(std::string_view key, key_head& head,
     unlink(key, *old, head);
   else
     ++totals_.keys;
-  if (head.expires_at_ms != 0
-      && (!old || old->expires_at_ms != head.expires_at_ms)) {
-    put_row(row_key::expiry(totals_.generation, head.expires_at_ms, key), "");
-    notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, head.expires_at_ms);
+  if (auto due_ms = head.due_ms();
+      due_ms != 0 && (!old || old->due_ms() != due_ms)) {
+    put_row(row_key::expiry(totals_.generation, due_ms, key), "");
+    notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, due_ms);
   }
   if (head.has_pieces() && !value.empty())
     string_pieces{*this, head}.assign(std::exchange(value, {}));
   head.version = next_version();
   note_change(key,
-              old ? key_change::action::updated : key_change::action::created,
+              !old           ? key_change::action::created
+              : is_expiring_ ? key_change::action::fields_expired
+                             : key_change::action::updated,
               head.kind);
   change_row(head_key(key), [&](std::optional<std::string>& row) {
     encode(head, value, row ? *row : row.emplace());
@@ -342,15 +355,15 @@ void database::store(std::string_view key, key_head& head,
 
 void database::remove(std::string_view key, const key_head& old,
                       bool keeps_elements) {
-  is_expiring_ = has_expired(old);
+  auto what = is_expiring_       ? key_change::action::last_field_expired
+              : has_expired(old) ? key_change::action::expired
+                                 : key_change::action::removed;
+  is_expiring_ = what != key_change::action::removed;
   key_head next;
   next.collection = keeps_elements ? old.collection : 0;
   unlink(key, old, next);
   --totals_.keys;
-  note_change(key,
-              is_expiring_ ? key_change::action::expired
-                           : key_change::action::removed,
-              old.kind);
+  note_change(key, what, old.kind);
   notes_.watches.deleted(key, next_version().counter);
   put_row(head_key(key), {});
   is_expiring_ = false;

@@ -151,6 +151,10 @@ struct execution_context {
   bool may_split_strings = false;
   /// Every member has `feature::packed_collections`.
   bool may_pack_collections = false;
+  /// Every member has `feature::hash_field_expiry`.
+  bool may_expire_fields = false;
+  /// Only for the sweeper: `find` deletes this many expired fields of a hash.
+  size_t fields_to_sweep = 0;
   /// Every member can read log entries that are pieces of an operation.
   bool may_stage_entries = false;
   /// Every member has `feature::checked_points`.
@@ -167,6 +171,9 @@ struct execution_context {
   feed_settings feed;
   eviction_settings eviction;
   operation_limits limits;
+  /// The keyspace's ID, and who receives its messages; null if unknown.
+  uint32_t keyspace = 0;
+  message_audience* audience = nullptr;
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
 
@@ -261,7 +268,7 @@ public:
   database(row_reader& rows, const partition_totals& totals,
            const execution_context& context, leader_notes& notes);
 
-  /// Deletes the key first if it has expired.
+  /// Deletes the key first if it, or its last field, has expired.
   std::optional<key_head> find(std::string_view key);
   /// Returns the value as a view, valid until the next call, and not in the
   /// head. The view is empty for a string in pieces.

@@ -36,7 +36,7 @@ std::vector<key_change> decode_changes(std::string_view bytes) {
     key_change x{static_cast<key_change::action>(in.u8()),
                  static_cast<value_kind>(in.u8()), std::string{in.bytes()},
                  std::string{in.bytes()}};
-    if (!in.ok() || x.what > key_change::action::evicted)
+    if (!in.ok() || x.what > key_change::action::last_field_expired)
       return {key_change{}};
     result.push_back(std::move(x));
   }

@@ -20,6 +20,8 @@ struct key_change {
     /// Any key of the partition may have changed.
     unknown = 4,
     evicted = 5,
+    fields_expired = 6,
+    last_field_expired = 7,
   };
 
   action what = action::unknown;

@@ -15,6 +15,14 @@ struct published_message {
   bool is_sharded = false;
 };
 
+/// Tells an operation how many clients will receive a message. Thread-safe.
+class message_audience {
+public:
+  virtual ~message_audience() = default;
+
+  virtual int64_t count(uint32_t keyspace, const published_message& x) = 0;
+};
+
 /// A key has changed for which clients of that member wait.
 struct wake_notice {
   uint32_t member = 0;

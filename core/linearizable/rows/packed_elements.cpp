@@ -6,29 +6,23 @@ namespace covey::core::packed_elements {
 
 namespace {
 
-/// DO NOT CHANGE: the length of a field is stored doubled. Its lowest bit is
-/// reserved for an expiry time, which would follow the value.
-constexpr uint64_t has_expiry = 1;
-
 [[gnu::always_inline]] inline bool
 read_packed_element(byte_reader& in, collection_items::value_type& out) {
-  auto length = in.varint();
-  out.first = in.raw(length >> 1);
+  out.first = in.bytes();
   out.second = in.bytes();
-  return in.ok() && (length & has_expiry) == 0;
+  return in.ok();
 }
 
 } // namespace
 
 size_t size_of(std::string_view field, std::string_view value) {
-  return field.size() + value.size() + (field.size() < 64 ? 1 : 2)
+  return field.size() + value.size() + (field.size() < 128 ? 1 : 2)
          + (value.size() < 128 ? 1 : 2);
 }
 
 void append(std::string_view field, std::string_view value, std::string& out) {
   byte_writer writer{out};
-  writer.varint(field.size() << 1);
-  writer.raw(field);
+  writer.bytes(field);
   writer.bytes(value);
 }
 

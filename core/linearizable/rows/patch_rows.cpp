@@ -51,7 +51,7 @@ void clear_buckets(database& db, key_head& head, const collection_patch& x) {
   }
   for (const auto& item : old)
     rows.erase(item.first);
-  head = rows.head();
+  head = rows.finish();
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/row_collection.hpp"
 
 #include "covey/core/values/collection_patch.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <algorithm>
 
@@ -26,7 +27,8 @@ auto find_field(collection_items& items, std::string_view field) {
 
 row_collection::row_collection(database& db, value_kind kind,
                                const std::optional<key_head>& head)
-  : db_(db), is_new_(!head), was_empty_(!head || head->size == 0) {
+  : expiries(db), db_(db), is_new_(!head),
+    was_empty_(!head || head->size == 0) {
   head_.kind = kind;
   if (head)
     head_ = *head;
@@ -35,6 +37,12 @@ row_collection::row_collection(database& db, value_kind kind,
 std::string row_collection::key_of(uint64_t bucket) const {
   return row_key::numbered(
     row_key::elements(db_.totals().generation, head_.collection), bucket);
+}
+
+uint64_t row_collection::expiry_of(std::string_view stored) const {
+  return head_.kind == value_kind::hash
+           ? decode_hash_value(stored).expires_at_ms
+           : 0;
 }
 
 void row_collection::decode_bucket(std::string_view bytes,
@@ -143,6 +151,7 @@ std::optional<bool> row_collection::put_packed(std::string_view field,
     return std::nullopt;
   if (head_.size == 0 && is_new_)
     head_.expires_at_ms = db_.default_expiry_ms();
+  expiries.note(head_, field, expiry_of(old.value), expiry_of(value));
   std::string element;
   packed_elements::append(field, value, element);
   head_.value.replace(old.offset, old.size, element);
@@ -181,18 +190,26 @@ bool row_collection::put_in_row(std::string_view field,
   auto i = find_field(items, field);
   auto is_new = i == items.end();
   auto old_bytes = is_new ? 0 : packed_elements::size_of(field, i->second);
+  auto old_ms = is_new ? 0 : expiry_of(i->second);
   if (is_new)
     items.emplace_back(field, value);
   else
     i->second = value;
   write_bucket();
+  expiries.note(head_, field, old_ms, expiry_of(value));
   head_.size += is_new ? 1 : 0;
   count_bytes(old_bytes, packed_elements::size_of(field, value));
   return is_new;
 }
 
 bool row_collection::put(std::string_view field, std::string_view value) {
-  db_.admit_value(std::max(field.size(), value.size()));
+  auto own
+    = head_.kind == value_kind::hash ? decode_hash_value(value).bytes : value;
+  db_.admit_value(std::max(field.size(), own.size()));
+  return replace(field, value);
+}
+
+bool row_collection::replace(std::string_view field, std::string_view value) {
   if (head_.is_packed() || (head_.collection == 0 && may_pack()))
     if (auto is_new = put_packed(field, value))
       return *is_new;
@@ -206,6 +223,7 @@ bool row_collection::erase(std::string_view field) {
     auto old = find_packed(field);
     if (old.size == 0)
       return false;
+    expiries.note(head_, field, expiry_of(old.value), 0);
     head_.value.erase(old.offset, old.size);
     changed_ = true;
   } else {
@@ -214,6 +232,7 @@ bool row_collection::erase(std::string_view field) {
     if (i == items.end())
       return false;
     count_bytes(packed_elements::size_of(field, i->second), 0);
+    expiries.note(head_, field, expiry_of(i->second), 0);
     items.erase(i);
     write_bucket();
   }
@@ -223,31 +242,50 @@ bool row_collection::erase(std::string_view field) {
 
 void row_collection::pack_if_small() {
   constexpr auto max_bytes = packed_elements::max_bytes / 2;
-  if (!may_pack() || head_.collection == 0 || head_.size == 0
+  // The rows of a collection that no stored head names would never be deleted.
+  if (!may_pack() || head_.collection == 0 || head_.size == 0 || was_empty_
       || head_.size > packed_elements::max_count / 2 || min_bytes() > max_bytes)
+    return;
+  // That row marks an unfinished restore.
+  if (db_.get_row(key_of(UINT64_MAX)))
     return;
   collection_items items;
   size_t bytes = 0;
-  auto is_complete = true;
-  db_.scan_rows(
-    key_of(0), row_key::elements(db_.totals().generation, head_.collection + 1),
-    [&](std::string_view key, std::string_view value) {
-      // That row marks an unfinished restore.
-      is_complete = bucket_in(key) < bucket_count;
-      auto first = items.size();
-      if (is_complete)
-        decode_bucket(value, items);
-      for (auto i = first; i < items.size(); ++i)
-        bytes += packed_elements::size_of(items[i].first, items[i].second);
-      return is_complete && bytes <= max_bytes;
-    });
+  db_.scan_rows(key_of(0), key_of(bucket_count),
+                [&](std::string_view, std::string_view value) {
+                  auto first = items.size();
+                  decode_bucket(value, items);
+                  for (auto i = first; i < items.size(); ++i)
+                    bytes += packed_elements::size_of(items[i].first,
+                                                      items[i].second);
+                  return bytes <= max_bytes;
+                });
   head_.value.clear();
-  if (!is_complete || bytes > max_bytes || items.size() != head_.size)
+  if (bytes > max_bytes || items.size() != head_.size)
     return count_bytes(0, bytes);
   std::sort(items.begin(), items.end());
   for (const auto& [field, value] : items)
     packed_elements::append(field, value, head_.value);
   head_.collection = 0;
+}
+
+const key_head& row_collection::finish() {
+  expiries.save(head_);
+  return head_;
+}
+
+const key_head& row_collection::pack_and_finish() {
+  pack_if_small();
+  return finish();
+}
+
+void row_collection::save(std::string_view key,
+                          const std::optional<key_head>& old,
+                          bool has_elements) {
+  if (changed_ && has_elements)
+    db_.store(key, pack_and_finish(), old);
+  else if (changed_ && old)
+    db_.remove(key, *old, finish().size == 0);
 }
 
 uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,

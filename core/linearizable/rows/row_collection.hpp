@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/field_expiries.hpp"
 #include "covey/core/linearizable/rows/packed_elements.hpp"
 
 #include <forward_list>
@@ -15,6 +16,9 @@ namespace covey::core {
 ///
 /// A new hash or set is packed if the context allows it, and *spills* into rows
 /// when it outgrows the limits of `packed_elements`.
+///
+/// The values of a hash are in their stored form, and include those that have
+/// expired. Commands use `hash_fields` instead.
 class row_collection final : public collection_access {
 public:
   /// `head` is the key's collection of this kind, or nothing for a new one.
@@ -26,6 +30,8 @@ public:
   }
   std::optional<std::string_view> find(std::string_view field) override;
   bool put(std::string_view field, std::string_view value) override;
+  /// As `put`, but allowed when the keyspace is full, for a change of expiry.
+  bool replace(std::string_view field, std::string_view value);
   bool erase(std::string_view field) override;
   collection_items all() override;
   collection_items sample(size_t count, uint64_t random) override;
@@ -36,23 +42,33 @@ public:
   /// The elements whose `bucket_of_field` is `number`.
   collection_items bucket(uint64_t number);
 
-  /// Packs a hash or set that has shrunk to half the limits. Storing the head
-  /// then makes its rows garbage.
-  void pack_if_small();
-
   bool changed() const {
     return changed_;
   }
-  /// The head to store; without elements the key must be removed instead.
+  /// Only `finish` updates its `field_expiry_ms`.
   const key_head& head() const {
     return head_;
   }
+  /// Returns the head to store; without elements the key must be removed
+  /// instead.
+  const key_head& finish();
+  /// As `finish`, after packing a hash or set that has shrunk to half the
+  /// limits. Storing the head then makes its rows garbage.
+  const key_head& pack_and_finish();
+  /// Stores the changes under `key`, whose head was `old`. Removes the key
+  /// unless `has_elements`.
+  void save(std::string_view key, const std::optional<key_head>& old,
+            bool has_elements);
+
+  field_expiries expiries;
 
 private:
   bool may_pack() const {
     return db_.context().may_pack_collections
            && (head_.kind == value_kind::hash || head_.kind == value_kind::set);
   }
+  uint64_t expiry_of(std::string_view stored) const;
+  void pack_if_small();
   packed_elements::position find_packed(std::string_view field);
   /// Those whose `bucket_of_field` is in [first, end), sorted by field.
   collection_items packed_items(uint64_t first, uint64_t end);

@@ -7,8 +7,9 @@ namespace covey::core {
 
 namespace {
 
-// DO NOT CHANGE: stored in place of the `value_kind` of a string in pieces.
+// DO NOT CHANGE: stored in place of the `value_kind`.
 constexpr uint8_t string_in_pieces = 0x80;
+constexpr uint8_t hash_with_expiring_fields = 0x81;
 
 /// Writes `row_key::kind_prefix_bytes` bytes.
 void write_kind_prefix(byte_writer& out, uint32_t generation, uint8_t kind) {
@@ -30,13 +31,17 @@ void encode(const key_head& x, std::string_view value, std::string& result) {
   if (auto size = value.size() + 15; size > result.capacity())
     result.reserve(size);
   byte_writer out{result};
-  out.u8(x.has_pieces() ? string_in_pieces : static_cast<uint8_t>(x.kind));
+  out.u8(x.has_pieces()           ? string_in_pieces
+         : x.field_expiry_ms != 0 ? hash_with_expiring_fields
+                                  : static_cast<uint8_t>(x.kind));
   out.varint(x.version.era);
   out.varint(x.version.counter);
   out.varint(x.expires_at_ms);
   if (x.kind != value_kind::string || x.has_pieces()) {
     out.varint(x.collection);
     out.varint(x.size);
+    if (x.field_expiry_ms != 0)
+      out.varint(x.field_expiry_ms << 1 | (x.has_expired_fields ? 1U : 0U));
   }
   out.raw(value);
 }
@@ -54,13 +59,17 @@ std::optional<key_head> decode_head(std::string_view bytes) {
   byte_reader in{bytes};
   std::optional<key_head> result{std::in_place};
   auto type = in.u8();
-  result->kind = type == string_in_pieces ? value_kind::string
-                                          : static_cast<value_kind>(type);
+  result->kind = static_cast<value_kind>(
+    type == string_in_pieces || type == hash_with_expiring_fields ? type & 1
+                                                                  : type);
   result->version = {in.varint(), in.varint()};
   result->expires_at_ms = in.varint();
   if (result->kind != value_kind::string || type == string_in_pieces) {
     result->collection = in.varint();
     result->size = in.varint();
+    auto expiry = type == hash_with_expiring_fields ? in.varint() : 0;
+    result->field_expiry_ms = expiry >> 1;
+    result->has_expired_fields = (expiry & 1) != 0;
   }
   value = in.raw(in.remaining());
   if (!in.done() || result->kind > value_kind::stream)

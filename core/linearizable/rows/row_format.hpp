@@ -12,6 +12,10 @@
 
 namespace covey::core {
 
+/// A protocol keeps its own data in keys with this prefix. They are not
+/// evicted.
+inline constexpr std::string_view reserved_key_prefix = "__covey__:";
+
 /// The row of a key.
 struct key_head {
   value_kind kind = value_kind::string;
@@ -25,7 +29,17 @@ struct key_head {
   /// Of a string in pieces: the id in their keys, and the string's length.
   uint64_t collection = 0;
   uint64_t size = 0;
+  /// Of a hash: when its first field expires; 0: none does.
+  uint64_t field_expiry_ms = 0;
+  /// Instead, the fields up to `field_expiry_ms` have expired, whatever a later
+  /// leader's clock says. They count in `size` until they are deleted.
+  bool has_expired_fields = false;
 
+  /// The time in the key's expiry row; 0: it has none.
+  uint64_t due_ms() const {
+    return expires_at_ms - 1 < field_expiry_ms - 1 ? expires_at_ms
+                                                   : field_expiry_ms;
+  }
   bool has_pieces() const {
     return kind == value_kind::string && collection != 0;
   }

@@ -55,12 +55,12 @@ void merge_target::add_rows(const split_chunk& x) {
     if (head.collection != 0)
       head.collection = ++totals.last_collection;
     rows_.put(row_key::head_at(totals.generation, place), encode(head));
-    if (head.expires_at_ms == 0)
+    if (head.due_ms() == 0)
       return;
-    rows_.put(row_key::expiry(totals.generation, head.expires_at_ms,
-                              row_key::key_at(place)),
-              "");
-    notes.next_expiry_ms = std::min(notes.next_expiry_ms, head.expires_at_ms);
+    rows_.put(
+      row_key::expiry(totals.generation, head.due_ms(), row_key::key_at(place)),
+      "");
+    notes.next_expiry_ms = std::min(notes.next_expiry_ms, head.due_ms());
   };
   for_each_effect(x.effects, [&](std::string_view key, auto row) {
     auto value = row.value_or("");

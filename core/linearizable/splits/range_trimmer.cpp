@@ -24,8 +24,8 @@ void range_trimmer::remove(const std::string& row,
   }
   if (head && head->collection != 0)
     rows_.add_garbage(row_key::elements(totals.generation, head->collection));
-  if (head && head->expires_at_ms != 0)
-    rows_.put(row_key::expiry(totals.generation, head->expires_at_ms,
+  if (head && head->due_ms() != 0)
+    rows_.put(row_key::expiry(totals.generation, head->due_ms(),
                               row.substr(row_key::kind_prefix_bytes + 2)),
               std::nullopt);
 }

@@ -100,10 +100,6 @@ reply parse_restored_value(const on_rows::command_line& line,
   auto value = rdb::decode_payload(line[3], operation_limits{}.rows_written);
   out.packed = std::move(value.packed_value);
   switch (value.status) {
-    case rdb::payload_status::has_field_expiry:
-      return reply::error(
-        "ERR the hash has expiring fields, which covey lacks; "
-        "load it from an RDB file with 'covey import'");
     case rdb::payload_status::ok:
       return {};
     case rdb::payload_status::wrong_version_or_checksum:
@@ -177,7 +173,7 @@ reply on_rows::memory(database& db, const command_line& line) {
   if (!head)
     return {};
   uint64_t bytes = row_key::head(0, 0, key).size() + encode(*head).size();
-  if (head->expires_at_ms != 0)
+  if (head->due_ms() != 0)
     bytes += row_key::expiry(0, 0, key).size();
   if (head->kind != value_kind::string && !head->is_packed()) {
     auto exact

@@ -1,5 +1,6 @@
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 
+#include "covey/core/redis/linearizable/catalog_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 
 namespace covey::core {
@@ -16,6 +17,8 @@ const command_table& on_rows::linearizable_commands() {
     geo::add_position_commands(all);
     geo::add_search_commands(all);
     streams::add_stream_commands(all);
+    expiring_fields::add_field_expiry_commands(all);
+    function_store::add_catalog_commands(all);
     sorting::add_sort_commands(all);
     two_keys::add_two_key_commands(all);
     sketches::add_hyperloglog_commands(all);

@@ -17,6 +17,10 @@ namespace streams {
 void add_stream_commands(std::vector<command_spec>& out);
 } // namespace streams
 
+namespace expiring_fields {
+void add_field_expiry_commands(std::vector<command_spec>& out);
+} // namespace expiring_fields
+
 namespace sorting {
 void add_sort_commands(std::vector<command_spec>& out);
 } // namespace sorting

@@ -2,11 +2,13 @@
 
 #include "covey/core/redis/linearizable/row_commands.hpp"
 
-#include "covey/core/linearizable/rows/row_collection.hpp"
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
+#include "covey/core/redis/linearizable/catalog_commands.hpp"
 #include "covey/core/redis/linearizable/string_part_commands.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/scan_options.hpp"
@@ -33,15 +35,18 @@ reply run_on_collection(const command_spec& spec, database& db,
                         const command_line& line) {
   auto head = db.find(line[1]);
   auto state = state_of(head);
+  command_call call{line, state, db.next_command_context()};
+  if (spec.of == value_kind::hash && (!head || head->kind == spec.of)) {
+    hash_fields fields{db, head};
+    state.elements = &fields;
+    auto result = execute_command(spec, call);
+    fields.save(line[1], head);
+    return result;
+  }
   row_collection elements{db, *spec.of, head};
   state.elements = &elements;
-  auto result = execute_command(spec, {line, state, db.next_command_context()});
-  if (elements.changed() && elements.size() > 0) {
-    elements.pack_if_small();
-    db.store(line[1], elements.head(), head);
-  } else if (elements.changed() && head) {
-    db.remove(line[1], *head, true);
-  }
+  auto result = execute_command(spec, call);
+  elements.save(line[1], head, elements.size() > 0);
   return result;
 }
 
@@ -260,14 +265,20 @@ reply object(database& db, const command_line& line) {
 }
 
 reply dbsize(database& db, const command_line&) {
-  return reply::integer(static_cast<int64_t>(count_keys(db)));
+  auto hidden = function_store::find_catalog(db) ? 1 : 0;
+  return reply::integer(static_cast<int64_t>(count_keys(db)) - hidden);
 }
 
 reply flushdb(database& db, const command_line& line) {
   auto mode = line.size() == 2 ? lower(line[1]) : "";
   if (line.size() != 1 && mode != "async" && mode != "sync")
     return reply::error(syntax_error);
+  auto functions = function_store::find_catalog(db);
+  if (functions && db.totals().keys == 1)
+    return reply::ok();
   db.clear();
+  if (functions && functions->collection == 0)
+    db.store(function_catalog_key, std::move(*functions), std::nullopt);
   return reply::ok();
 }
 
@@ -297,8 +308,10 @@ reply scan(database& db, const command_line& line) {
   std::vector<reply> found;
   std::string_view value;
   for (auto& key : names)
-    if (auto head = glob.matches(options.pattern, key) ? db.find(key, value)
-                                                       : std::nullopt;
+    if (auto head
+        = glob.matches(options.pattern, key) && key != function_catalog_key
+            ? db.find(key, value)
+            : std::nullopt;
         head && (options.type.empty() || options.type == to_string(head->kind)))
       found.push_back(reply::bulk(std::move(key)));
   if (glob.exhausted())
@@ -323,7 +336,7 @@ reply keys(database& db, const command_line& line) {
     return reply::error(bounded_glob::too_complex);
   std::vector<reply> result;
   for (auto& key : names)
-    if (db.find(key))
+    if (key != function_catalog_key && db.find(key))
       result.push_back(reply::bulk(std::move(key)));
   return reply::array(std::move(result));
 }

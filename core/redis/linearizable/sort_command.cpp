@@ -1,8 +1,8 @@
 // SORT and SORT_RO.
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/lists/row_list.hpp"
-#include "covey/core/linearizable/rows/row_collection.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -113,7 +113,7 @@ private:
       return {};
     if (field.empty())
       return reply::bulk(std::move(head->value));
-    row_collection hash{db_, kind, head};
+    hash_fields hash{db_, head};
     auto value = hash.find(field);
     return value ? reply::bulk(std::string{*value}) : reply{};
   }

@@ -35,8 +35,7 @@ std::string comparable_stream(const std::string& packed) {
 
 std::optional<std::string> comparable_value(const std::string& payload) {
   auto value = rdb::decode_payload(payload, SIZE_MAX);
-  if (value.status != rdb::payload_status::ok
-      && value.status != rdb::payload_status::has_field_expiry)
+  if (value.status != rdb::payload_status::ok)
     return std::nullopt;
   auto& packed = value.packed_value;
   if (kind_of(packed) == value_kind::stream)

@@ -22,6 +22,12 @@ enum class bus_kind : uint8_t {
   response = 5,
   change_interest = 6,
   key_changes = 7,
+  // Release 0.5 ignores the rest.
+  subscribers = 8,
+  subscribers_seen = 9,
+  cluster_port = 10,
+  invalidation = 11,
+  broken_redirect = 12,
 };
 
 struct bus_record {

@@ -1,7 +1,5 @@
 #include "covey/core/redis/pubsub/subscription_table.hpp"
 
-#include "covey/core/redis/glob.hpp"
-
 #include <algorithm>
 
 namespace covey::core {
@@ -19,7 +17,7 @@ bool subscription_table::add(client_id client, channel_kind kind,
   if (i == channels.end())
     i = channels.try_emplace(std::string{name}).first;
   if (is_new_pattern)
-    patterns_[fixed_prefix(name).size()].insert(i->first);
+    patterns_.add(i->first);
   i->second.insert(client);
   clients_[client][index].insert(i->first);
   return true;
@@ -41,7 +39,7 @@ void subscription_table::remove(client_id client, channel_kind kind,
   if (!i->second.empty())
     return;
   if (kind == channel_kind::pattern)
-    unindex_pattern(name);
+    patterns_.remove(name);
   channels_[index].erase(i);
 }
 
@@ -52,13 +50,6 @@ void subscription_table::remove_client(client_id client) {
       remove(client, kind, name);
 }
 
-void subscription_table::unindex_pattern(std::string_view pattern) {
-  auto i = patterns_.find(fixed_prefix(pattern).size());
-  i->second.erase(pattern);
-  if (i->second.empty())
-    patterns_.erase(i);
-}
-
 std::vector<subscription_table::match>
 subscription_table::matches(std::string_view channel, bool is_sharded) const {
   std::vector<match> result;
@@ -67,17 +58,10 @@ subscription_table::matches(std::string_view channel, bool is_sharded) const {
       result.push_back({kind, &*i});
   };
   collect(is_sharded ? channel_kind::shard : channel_kind::plain, channel);
-  if (is_sharded)
-    return result;
-  for (const auto& [length, names] : patterns_) {
-    if (length > channel.size())
-      break;
-    auto prefix = channel.substr(0, length);
-    for (auto i = names.lower_bound(prefix);
-         i != names.end() && i->substr(0, length) == prefix; ++i)
-      if (bounded_glob{}.matches(i->substr(length), channel.substr(length)))
-        collect(channel_kind::pattern, *i);
-  }
+  if (!is_sharded)
+    patterns_.for_each_match(channel, [&](std::string_view pattern) {
+      collect(channel_kind::pattern, pattern);
+    });
   return result;
 }
 

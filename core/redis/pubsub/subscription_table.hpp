@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/redis/pubsub/pattern_index.hpp"
 #include "covey/core/redis/pubsub/subscription_quota.hpp"
 
 #include <array>
@@ -54,13 +55,9 @@ private:
   /// Views into the keys of `channels_`.
   using name_set = std::set<std::string_view>;
 
-  void unindex_pattern(std::string_view pattern);
-
   std::array<channel_map, 3> channels_;
   std::unordered_map<client_id, std::array<name_set, 3>> clients_;
-  /// By the length of their fixed prefix, so that the patterns with a given
-  /// prefix are adjacent.
-  std::map<size_t, name_set> patterns_;
+  pattern_index patterns_;
   std::unique_ptr<subscription_counter> quota_;
 };
 

@@ -5,9 +5,8 @@
 namespace covey::core::rdb {
 
 const char* to_string(loss x) {
-  return x == loss::field_expiry      ? "the expiry times of its hash fields"
-         : x == loss::idempotency_ids ? "the IDs that make XADD idempotent"
-                                      : "nothing";
+  return x == loss::idempotency_ids ? "the IDs that make XADD idempotent"
+                                    : "nothing";
 }
 
 void part_builder::add(std::string field, std::string value) {

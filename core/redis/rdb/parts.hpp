@@ -10,7 +10,6 @@ namespace covey::core::rdb {
 /// What a value has in Redis, and covey cannot keep.
 enum class loss : uint8_t {
   none,
-  field_expiry,
   /// The IDs by which XADD with IDMP recognizes a repeated entry.
   idempotency_ids,
 };

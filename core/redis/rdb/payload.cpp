@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/rdb/containers.hpp"
 #include "covey/core/redis/rdb/value_reader.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,9 @@ constexpr size_t checksum_bytes = 8;
 constexpr uint64_t plain_version = 9;
 /// The version that has introduced `value_type::stream_2`.
 constexpr uint64_t stream_version = 10;
+/// The same for `value_type::expiring_hash`.
+constexpr uint64_t expiring_hash_version = 12;
+constexpr size_t max_payload_bytes = 32 << 20;
 
 void append_length(std::string& bytes, uint64_t x) {
   byte_writer out{bytes};
@@ -64,6 +68,7 @@ private:
   /// Copies an ID from `in`.
   void id(byte_reader& in);
   void elements(value_kind kind);
+  void expiring_hash();
   item_range with_prefix(std::string_view prefix) const;
   void stream();
   void stream_node(item_range entries);
@@ -96,7 +101,23 @@ void payload_writer::elements(value_kind kind) {
     if (kind == value_kind::sorted_set)
       append_little_endian(out_, byte_reader{value}.u64(), sizeof(double));
     else if (kind != value_kind::set)
-      string(value);
+      string(kind == value_kind::hash ? decode_hash_value(value).bytes : value);
+  }
+}
+
+void payload_writer::expiring_hash() {
+  auto earliest_ms = UINT64_MAX;
+  for (const auto& x : items_)
+    if (auto ms = decode_hash_value(x.second).expires_at_ms; ms != 0)
+      earliest_ms = std::min(earliest_ms, ms);
+  out_ += static_cast<char>(value_type::expiring_hash);
+  append_little_endian(out_, earliest_ms, 8);
+  length(items_.size());
+  for (const auto& [field, stored] : items_) {
+    auto [bytes, ms] = decode_hash_value(stored);
+    length(ms != 0 ? ms - earliest_ms + 1 : 0);
+    string(field);
+    string(bytes);
   }
 }
 
@@ -213,21 +234,76 @@ std::string payload_writer::write(const std::string& packed_value) {
     string(unpack_string(packed_value));
   } else if (kind == value_kind::stream) {
     stream();
+  } else if (has_expiring_fields(kind, items_)) {
+    expiring_hash();
   } else {
     elements(kind);
   }
   return std::move(out_);
 }
 
+std::string with_version_and_checksum(std::string body, uint64_t version) {
+  append_little_endian(body, version, version_bytes);
+  append_little_endian(body, crc64(0, body), checksum_bytes);
+  return body;
+}
+
+/// Nothing if the version or the checksum of the payload is wrong.
+std::optional<input> open_payload(std::string_view payload) {
+  byte_reader sections{payload};
+  auto body = sections.raw(payload.size() - version_bytes - checksum_bytes);
+  auto version = sections.raw(version_bytes);
+  auto checksum = little_endian(sections.raw(checksum_bytes));
+  if (!sections.done() || !is_known_version(little_endian(version))
+      || crc64(crc64(0, body), version) != checksum)
+    return std::nullopt;
+  std::optional<input> result{std::in_place,
+                              [body]() mutable {
+                                return std::exchange(body, {});
+                              },
+                              max_payload_bytes};
+  result->version = little_endian(version);
+  return result;
+}
+
 } // namespace
 
 std::string encode_payload(const std::string& packed_value) {
-  auto result = payload_writer{}.write(packed_value);
-  auto is_stream = result.front() == static_cast<char>(value_type::stream_2);
-  append_little_endian(result, is_stream ? stream_version : plain_version,
-                       version_bytes);
-  append_little_endian(result, crc64(0, result), checksum_bytes);
-  return result;
+  auto body = payload_writer{}.write(packed_value);
+  auto type = static_cast<value_type>(body.front());
+  return with_version_and_checksum(
+    std::move(body), type == value_type::stream_2        ? stream_version
+                     : type == value_type::expiring_hash ? expiring_hash_version
+                                                         : plain_version);
+}
+
+std::string library_record(std::string_view source) {
+  std::string result(1, static_cast<char>(opcode::function_library));
+  append_length(result, source.size());
+  return result.append(source);
+}
+
+std::string encode_libraries(const std::vector<std::string>& sources) {
+  std::string body;
+  for (const auto& x : sources)
+    body += library_record(x);
+  return with_version_and_checksum(std::move(body), stream_version);
+}
+
+payload_status decode_libraries(std::string_view payload,
+                                std::vector<std::string>& sources) {
+  auto in = open_payload(payload);
+  if (!in)
+    return payload_status::wrong_version_or_checksum;
+  for (size_t bytes = 0; in->ok() && !in->at_end();) {
+    if (opcode{in->u8()} != opcode::function_library)
+      return payload_status::malformed;
+    bytes += sizeof(std::string)
+             + sources.emplace_back(in->string().value_or("")).size();
+    if (bytes > max_payload_bytes || in->skipped_bytes != 0)
+      return payload_status::too_large;
+  }
+  return in->ok() ? payload_status::ok : payload_status::malformed;
 }
 
 std::string file_header() {
@@ -261,29 +337,18 @@ std::string file_footer(uint64_t checksum) {
 }
 
 decoded_payload decode_payload(std::string_view payload, size_t max_items) {
-  constexpr size_t max_bytes = 32 << 20;
-  byte_reader sections{payload};
-  auto body = sections.raw(payload.size() - version_bytes - checksum_bytes);
-  auto version = sections.raw(version_bytes);
-  auto checksum = little_endian(sections.raw(checksum_bytes));
-  if (!sections.done() || !is_known_version(little_endian(version))
-      || crc64(crc64(0, body), version) != checksum)
+  auto opened = open_payload(payload);
+  if (!opened)
     return {payload_status::wrong_version_or_checksum, {}};
-  input in{[&body] {
-             return std::exchange(body, {});
-           },
-           max_bytes};
-  in.version = little_endian(version);
+  auto& in = *opened;
   part_joiner value;
-  auto status = payload_status::ok;
   auto is_too_large = false;
   read_value(in, value_type{in.u8()}, [&](value_part& part) {
     auto is_empty = part.kind != value_kind::string && part.items.empty();
     if (is_empty || !value.add(part))
       in.fail("the collection is empty or has an element twice");
-    if (part.lost == loss::field_expiry)
-      status = payload_status::has_field_expiry;
-    is_too_large = value.items() > max_items || value.bytes() > max_bytes;
+    is_too_large
+      = value.items() > max_items || value.bytes() > max_payload_bytes;
     if (is_too_large)
       in.fail("the value is too large");
   });
@@ -291,7 +356,7 @@ decoded_payload decode_payload(std::string_view payload, size_t max_items) {
     return {payload_status::too_large, {}};
   if (!in.ok() || !in.at_end())
     return {payload_status::malformed, {}};
-  return {status, value.take_packed_value()};
+  return {payload_status::ok, value.take_packed_value()};
 }
 
 } // namespace covey::core::rdb

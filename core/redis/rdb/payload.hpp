@@ -4,12 +4,15 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace covey::core::rdb {
 
 /// Redis 7.0 and later accept the result. So does Redis 6, except for a stream.
+/// A hash with expiring fields needs Redis 7.4.
 std::string encode_payload(const std::string& packed_value);
 
 /// The start of an RDB file that Redis 7.0 and later load.
@@ -19,6 +22,7 @@ std::string database_record(uint64_t database);
 /// An `expires_at_ms` of 0 means never.
 std::string key_record(std::string_view key, const std::string& packed_value,
                        uint64_t expires_at_ms);
+std::string library_record(std::string_view source);
 /// `checksum` is the `crc64` of all earlier bytes.
 std::string file_footer(uint64_t checksum);
 
@@ -27,8 +31,6 @@ enum class payload_status : uint8_t {
   wrong_version_or_checksum,
   malformed,
   too_large,
-  /// `packed_value` has all fields, but not their expiry times.
-  has_field_expiry,
 };
 
 struct decoded_payload {
@@ -38,5 +40,10 @@ struct decoded_payload {
 
 /// The value may have `max_items` items and 32 MB.
 decoded_payload decode_payload(std::string_view payload, size_t max_items);
+
+/// The payload of FUNCTION DUMP, which has the source of each library.
+std::string encode_libraries(const std::vector<std::string>& sources);
+payload_status decode_libraries(std::string_view payload,
+                                std::vector<std::string>& sources);
 
 } // namespace covey::core::rdb

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/rdb/containers.hpp"
 #include "covey/core/redis/rdb/stream_reader.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <cmath>
 #include <cstdlib>
@@ -63,7 +64,7 @@ void element_reader::add(std::string first, std::string second) {
     auto is_number = !second.empty() && end == second.c_str() + second.size();
     add_score(std::move(first), is_number ? score : std::nan(""));
   } else {
-    parts_.add(std::move(first), std::move(second));
+    add_field(std::move(first), std::move(second), 0);
   }
 }
 
@@ -129,8 +130,9 @@ void element_reader::add_field(std::string field, std::string value,
                                uint64_t expires_at_ms) {
   if (expires_at_ms != 0 && expires_at_ms <= in_.now_ms)
     return;
-  if (expires_at_ms != 0)
-    parts_.lost = loss::field_expiry;
+  if (hash_value x{value, std::min<uint64_t>(expires_at_ms, INT64_MAX)};
+      needs_hash_envelope(x))
+    value = encode(x);
   parts_.add(std::move(field), std::move(value));
 }
 

@@ -306,7 +306,7 @@ private:
                              {std::make_shared<core::access_policy>(), nullptr,
                               set_databases({"carts", "users"})},
                              access_services()};
-  redis::known_scripts scripts_{*shared_};
+  redis::known_scripts scripts_{*this, *shared_};
   redis::blocked_clients blocked_{*this, [] {
                                     return uint64_t{0};
                                   }};

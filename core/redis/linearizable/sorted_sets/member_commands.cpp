@@ -134,12 +134,18 @@ reply zmscore(database& db, const command_line& line) {
 
 template <bool Reverse>
 reply zrank(database& db, const command_line& line) {
-  return with_set(db, line[1], [&line](sorted_set& set) {
+  if (line.size() > 4)
+    return wrong_arity(Reverse ? "zrevrank" : "zrank");
+  auto with_score = line.size() == 4;
+  if (with_score && lower(line[3]) != "withscore")
+    return reply::error(syntax_error);
+  return with_set(db, line[1], [&line, with_score](sorted_set& set) {
     auto score = set.score_of(line[2]);
     if (!score)
-      return reply{};
+      return with_score ? reply::null_array() : reply{};
     auto rank = set.rank(*score, line[2]);
-    return count_reply(Reverse ? set.size() - 1 - rank : rank);
+    auto result = count_reply(Reverse ? set.size() - 1 - rank : rank);
+    return with_score ? reply::array({result, reply::real(*score)}) : result;
   });
 }
 
@@ -208,8 +214,8 @@ void add_member_commands(std::vector<command_spec>& out) {
      {"zcard", 2, flag::read, zcard},
      {"zscore", 3, flag::read, zscore},
      {"zmscore", -3, flag::read, zmscore},
-     {"zrank", 3, flag::read, zrank<false>},
-     {"zrevrank", 3, flag::read, zrank<true>},
+     {"zrank", -3, flag::read, zrank<false>},
+     {"zrevrank", -3, flag::read, zrank<true>},
      {"zscan", -3, flag::read, zscan},
      {"zrandmember", -2, flag::read, zrandmember}});
 }

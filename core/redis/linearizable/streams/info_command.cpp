@@ -66,8 +66,9 @@ reply describe_groups_fully(stream& entries, uint64_t count) {
     add_progress(out, group);
     add_pending(db, out, group, all_consumers, count);
     auto describe = [&](uint64_t consumer, reply& fields) {
-      add_field(fields, "seen-time",
-                count_reply(group.consumer(consumer).seen_ms));
+      auto seen = count_reply(group.consumer(consumer).seen_ms);
+      add_field(fields, "seen-time", seen);
+      add_field(fields, "active-time", seen);
       add_pending(db, fields, group, consumer, count);
     };
     add_field(out, "consumers", describe_all(db, group.consumers(), describe));
@@ -140,8 +141,10 @@ reply consumers_info(database& db, const command_line& line) {
     return key.has_stream() ? no_such_group(line) : missing_stream(key);
   return describe_all(db, group->consumers(), [&](uint64_t number, reply& out) {
     add_field(out, "pending", count_reply(group->pending_count(number)));
-    add_field(out, "idle",
-              count_reply(idle_ms(db, group->consumer(number).seen_ms)));
+    // A read that finds nothing is not recorded, so both are the same.
+    auto idle = count_reply(idle_ms(db, group->consumer(number).seen_ms));
+    add_field(out, "idle", idle);
+    add_field(out, "inactive", idle);
   });
 }
 

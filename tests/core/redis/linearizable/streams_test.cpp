@@ -124,7 +124,8 @@ CAF_TEST(idle times follow the clock and are never negative) {
   CAF_CHECK_EQUAL(say("xpending s g - + 9"), "((1-0 a 40 1) (2-0 b 10 1))");
   CAF_CHECK_EQUAL(say("xpending s g idle 11 - + 9"), "((1-0 a 40 1))");
   CAF_CHECK_EQUAL(say("xinfo consumers s g"),
-                  "((name a pending 1 idle 40) (name b pending 1 idle 10))");
+                  "((name a pending 1 idle 40 inactive 40) "
+                  "(name b pending 1 idle 10 inactive 10))");
   CAF_CHECK_EQUAL(say("xclaim s g c 41 1 2 justid"), "()");
   CAF_CHECK_EQUAL(say("xclaim s g c 40 1 2 idle 7 justid"), "(1-0)");
   CAF_CHECK_EQUAL(say("xautoclaim s g d 8 0"), "(0-0 ((2-0 (f v))) ())");

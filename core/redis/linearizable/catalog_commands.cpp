@@ -1,0 +1,56 @@
+#include "covey/core/redis/linearizable/catalog_commands.hpp"
+
+#include "covey/core/redis/function_catalog.hpp"
+
+namespace covey::core::function_store {
+
+namespace {
+
+static_assert(function_catalog_key.substr(0, reserved_key_prefix.size())
+              == reserved_key_prefix);
+
+reply read_catalog(database& db, const std::vector<std::string>& line) {
+  std::string_view value;
+  db.find(line[1], value);
+  return version_of(value) == line[2] ? reply::integer(1)
+                                      : reply::bulk(std::string{value});
+}
+
+reply write_catalog(database& db, const std::vector<std::string>& line) {
+  std::string_view value;
+  auto old = db.find(line[1], value);
+  if (version_of(value) != line[2])
+    return reply::integer(0);
+  if (line[3].size() > value.size())
+    db.admit_value(line[3].size());
+  // The keyspace's default TTL does not apply.
+  if (!line[3].empty())
+    db.store(line[1], {value_kind::string, {}, 0, line[3]}, old);
+  else if (old)
+    db.remove(line[1], *old);
+  return reply::integer(1);
+}
+
+} // namespace
+
+std::string version_of(std::string_view catalog) {
+  return std::string{catalog.substr(0, function_catalog::version_bytes)};
+}
+
+void add_catalog_commands(std::vector<command_spec>& out) {
+  namespace flag = command_flag;
+  out.emplace_back(read_command, 3, flag::hidden, read_catalog);
+  out.emplace_back(write_command, 4,
+                   flag::hidden | flag::write | flag::never_grows,
+                   write_catalog);
+}
+
+std::optional<key_head> find_catalog(database& db) {
+  const auto& context = db.context();
+  return context.serves(context.slot_for(function_catalog_key),
+                        function_catalog_key)
+           ? db.find(function_catalog_key)
+           : std::nullopt;
+}
+
+} // namespace covey::core::function_store
