@@ -45,6 +45,14 @@ class CacheTest(MemcachedCase):
         for line in b"keyspace_hits:3", b"keyspace_misses:2", b"maxmemory:8388608":
             self.assertIn(line, redis.run(["INFO"]).split())
 
+    def check_long_keys(self, redis: RedisConnection) -> None:
+        """Most of them belong to other nodes."""
+        urls = sorted(b"u" * 8190 + b"%02d" % i for i in range(20))
+        self.assertEqual(redis.run_pipeline([["SET", x, x[-2:], "NX"] for x in urls]), ["+OK"] * 20)
+        self.assertEqual(redis.run(["MGET", *urls]), [x[-2:] for x in urls])
+        self.assertEqual(sorted(redis.run(["KEYS", "u*"])), urls)
+        self.assertEqual(redis.run(["DEL", *urls]), ":20")
+
     def test_the_command_and_redis_clients_share_the_items(self) -> None:
         keyspaces = {"default": {"policy": "cache", "cache-mb": 8}, "stored": {"policy": "lww"}}
         cluster = self.start_memcached(3, keyspaces)
@@ -81,6 +89,7 @@ class CacheTest(MemcachedCase):
             redis.run(["MULTI"])
             redis.run(["INCRBY", "a", "5"])
             self.assertEqual(redis.run(["EXEC"]), "*-1" if is_changed else [":6"])
+        self.check_long_keys(redis)
         self.check_listing(redis)
         self.assertEqual(redis.run(["FLUSHDB"]), "+OK")
         self.assertIsNone(memcached.get("a"))
