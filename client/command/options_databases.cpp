@@ -57,8 +57,8 @@ void add_migration_options(CLI::App& import, import_arguments& out) {
   auto& mode = out.migration;
   import
     .add_option("--redis-port", mode.redis_ports,
-                "Server or AOF: covey's redis.port, through which writes are\n"
-                "replayed; one port, or one for each --node")
+                "covey's redis.port, through which writes are replayed and\n"
+                "functions loaded; one port, or one for each --node")
     ->allow_extra_args(false)
     ->delimiter(',')
     ->check(CLI::Range(1, 65535))

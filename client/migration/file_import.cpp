@@ -102,7 +102,7 @@ void file_import::take(write_batch batch) {
     for (const auto& [database, writes] : batch.writes)
       for (const auto& x : writes)
         for (const auto& words : x.effect.commands)
-          if (words.size() > 1)
+          if (words.size() > 1 && !x.is_function())
             loader_->slots.add(words[1]);
     return target_.apply(std::move(batch));
   }
@@ -160,6 +160,8 @@ void file_import::read(redis_file& file) {
         = loader_ ? loader_->load(in) : core::rdb::read_snapshot(in, survey_);
         !why.empty())
       report_.stop(why);
+  if (source.is_rdb() && loader_)
+    loader_->store_libraries();
   if (!report_.ok() || in.at_end() || in.offset() == file.end) {
     file.end = in.offset();
     return;

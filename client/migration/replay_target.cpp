@@ -3,6 +3,7 @@
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/retries.hpp"
 #include "covey/client/common/wall_clock.hpp"
+#include "covey/core/redis/migration/held_fields.hpp"
 #include "covey/core/redis/migration/key_pager.hpp"
 
 #include <algorithm>
@@ -22,10 +23,14 @@ end
 return redis.call('GET', KEYS[1]))";
 
 /// As `released_expiry`. Counts the held keys, and those that have expired.
+/// With ARGV[3], also lists the hashes.
 constexpr const char* release_script = R"(
 local hold, now = tonumber(ARGV[1]), tonumber(ARGV[2])
-local released, expired = 0, 0
+local released, expired, hashes = 0, 0, {}
 for _, key in ipairs(KEYS) do
+  if ARGV[3] and redis.call('TYPE', key).ok == 'hash' then
+    table.insert(hashes, key)
+  end
   local at = redis.call('PEXPIRETIME', key)
   if at > hold and at < 2 * hold then
     redis.call('PEXPIREAT', key, string.format('%.0f', at - hold))
@@ -33,7 +38,49 @@ for _, key in ipairs(KEYS) do
     if at - hold <= now then expired = expired + 1 end
   end
 end
-return {released, expired})";
+return {released, expired, hashes})";
+
+/// The same for one page of a hash's fields. Returns the next cursor.
+constexpr const char* release_fields_script = R"(
+local hold, key = tonumber(ARGV[1]), KEYS[1]
+local page = redis.call('HSCAN', key, ARGV[2], 'COUNT', 500, 'NOVALUES')
+local fields = page[2]
+if #fields == 0 then return page[1] end
+local times = redis.call('HPEXPIRETIME', key, 'FIELDS', #fields, unpack(fields))
+for i, at in ipairs(times) do
+  if at > hold and at < 2 * hold then
+    local time = string.format('%.0f', at - hold)
+    redis.call('HPEXPIREAT', key, time, 'FIELDS', 1, fields[i])
+  end
+end
+return page[1])";
+
+void release_fields(target_port& port, uint64_t database,
+                    const std::vector<std::string>& hashes) {
+  std::vector<redis_command> scripts;
+  scripts.reserve(hashes.size());
+  for (const auto& key : hashes)
+    scripts.push_back({"EVAL", release_fields_script, "1", key,
+                       std::to_string(core::migration::expiry_hold_ms), "0"});
+  while (!scripts.empty()) {
+    auto cursors = port.require(database, scripts);
+    auto sent = std::exchange(scripts, {});
+    for (size_t i = 0; i < cursors.size(); ++i)
+      if (const auto& cursor = cursors[i].text; cursor != "0")
+        scripts.emplace_back(std::move(sent[i])).back() = cursor;
+  }
+}
+
+/// FUNCTION cannot share a transaction with the marker, but may be repeated.
+void apply_function(target_port& port, uint64_t database,
+                    core::migration::replayed_write& x) {
+  auto sent = std::exchange(x.effect, {}).commands;
+  // Another shard, or an interrupted run, may have deleted the library.
+  for (const auto& answer : port.run(database, sent))
+    if (answer.is_error()
+        && (sent.front().size() < 2 || sent.front()[1] != "DELETE"))
+      x.effect.loss = answer.text;
+}
 
 /// Whether the import of the marker puts `database` into `keyspace`.
 bool maps_database(const core::migration::import_marker& x, uint64_t database,
@@ -47,6 +94,11 @@ std::string mapping_conflict(const std::string& keyspace,
   return "keyspace " + keyspace
          + " has an unfinished import with the databases " + x.mapping
          + "; use the same options, or empty its keyspaces";
+}
+
+/// The source is a running server, and not one of several shards.
+bool is_whole_server(const core::migration::import_marker& x) {
+  return x.shards.size() == 1 && x.shards.front().is_copied();
 }
 
 bool has_partition_rules(const wire::KeyspaceStatus& x) {
@@ -216,9 +268,28 @@ bool replay_target::claim(uint64_t database) {
                      "finished, nothing is left to do; a new import needs an "
                      "empty keyspace",
                  exits::usage);
+  if (report_.ok() && !claimed_.empty())
+    target_libraries{port, *number, report_}.load(
+      target_libraries{port, claimed_.begin()->second.port_database, report_}
+        .list(),
+      is_whole_server(state_));
   if (report_.ok())
     commit(claimed_[database] = {*number, has_partition_rules(*status)}, {});
   return report_.ok();
+}
+
+void replay_target::claim_any() {
+  if (!claimed_.empty())
+    return;
+  auto all = map_.all();
+  claim(all.empty() ? 0 : all.begin()->first);
+}
+
+void replay_target::set_libraries(const library_sources& all,
+                                  bool removes_others) {
+  claim_any();
+  for (const auto& [database, to] : claimed_)
+    target_libraries{port, to.port_database, report_}.load(all, removes_others);
 }
 
 target_port::replies
@@ -324,9 +395,7 @@ void replay_target::start_shard(size_t shard, const std::string& node,
 void replay_target::follow(size_t shard, const std::string& node,
                            const std::string& replication_id,
                            source_position at) {
-  // Even an empty source needs a place for its position.
-  if (auto all = map_.all(); claimed_.empty())
-    claim(all.empty() ? 0 : all.begin()->first);
+  claim_any();
   state_.shards[shard] = {state_.shards[shard].slots, node, replication_id, at};
   if (state_.copied_shards() == state_.shards.size())
     state_.phase = import_phase::following;
@@ -376,9 +445,14 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
     remove_keys(to, progress.slots);
     writes.front().effect = {};
   }
+  if (writes.front().is_function())
+    apply_function(port, to.port_database, writes.front());
   std::vector<redis_command> commands;
   uint64_t known_losses = 0;
   for (const auto& x : writes) {
+    if (std::any_of(x.effect.commands.begin(), x.effect.commands.end(),
+                    core::migration::sets_field_expiry))
+      note_held_fields();
     commands.insert(commands.end(), x.effect.commands.begin(),
                     x.effect.commands.end());
     known_losses += x.effect.loss.empty() ? 0 : 1;
@@ -423,11 +497,14 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
 }
 
 void replay_target::apply(core::migration::write_batch batch, size_t shard) {
-  if (auto all = batch.writes.extract(batch.all_databases))
+  if (auto all = batch.writes.extract(batch.all_databases)) {
+    if (all.mapped().front().is_function())
+      claim_any();
     for (const auto& [database, to] : claimed_) {
       batch.writes[database] = all.mapped();
       all.mapped().front().is_second_part = true;
     }
+  }
   std::vector<std::pair<uint64_t, write_list>> due;
   for (auto& [database, writes] : batch.writes) {
     if (map_.is_skipped(database) || !report_.ok() || !claim(database))
@@ -469,13 +546,19 @@ bool replay_target::release_expiry(const keyspace& in) {
       x.insert(x.begin(), {"EVAL", release_script, std::to_string(x.size())});
       x.push_back(std::to_string(core::migration::expiry_hold_ms));
       x.push_back(std::to_string(wall_clock_ms()));
+      if (state_.has_held_fields)
+        x.emplace_back("hashes");
       scripts.push_back(std::move(x));
     }
+    std::vector<std::string> hashes;
     for (auto& counts : port.require(in.port_database, scripts)) {
-      counts.items.resize(2);
+      counts.items.resize(3);
+      for (auto& key : counts.items[2].items)
+        hashes.push_back(std::move(key.text));
       has_released = has_released || counts.items[0].number > 0;
       expired += static_cast<uint64_t>(counts.items[1].number);
     }
+    release_fields(port, in.port_database, hashes);
     if (report_.is_progress_due())
       report_.show_progress("restoring expiry times, " + std::to_string(seen)
                             + " keys");

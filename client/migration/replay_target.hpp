@@ -4,7 +4,7 @@
 #pragma once
 
 #include "covey/client/migration/database_map.hpp"
-#include "covey/client/migration/target_port.hpp"
+#include "covey/client/migration/libraries.hpp"
 #include "covey/core/redis/migration/marker.hpp"
 
 namespace covey::client {
@@ -38,6 +38,13 @@ public:
               const std::string& replication_id,
               core::migration::source_position at);
   void apply(core::migration::write_batch batch, size_t shard = 0);
+  /// Gives all keyspaces the libraries of the source, or of one of its shards.
+  /// A keyspace that is claimed later gets them too.
+  void set_libraries(const library_sources& all, bool removes_others);
+  /// Must be called before a snapshot's hash gets a held expiry time.
+  void note_held_fields() {
+    state_.has_held_fields = true;
+  }
   /// Records that the copy cannot continue, because slots have moved.
   void note_resharding(size_t shard);
   /// Stops the import if another process has taken over.
@@ -75,6 +82,8 @@ private:
     std::map<size_t, uint64_t> applied{};
   };
 
+  /// Even a source without keys needs a place for its position and libraries.
+  void claim_any();
   /// Nothing if the keyspace has no unfinished import.
   std::optional<marker> read_marker(const std::string& name);
   /// Stops the import if `x`, and the markers of its import, forbid the

@@ -96,6 +96,7 @@ void replica_link::copy_snapshot(const std::string& replication_id,
   if (!report_.ok())
     return;
   connection_.unread(in.unread().size());
+  target_.set_libraries(loader.libraries, !is_shard());
   target_.follow(shard_, node_, replication_id,
                  {offset, loader.stream_database});
 }

@@ -9,6 +9,7 @@ namespace {
 /// Of one round. Further notifications wait in the source's output buffer.
 constexpr size_t max_changed_keys = 1000;
 constexpr size_t max_notifications = 100'000;
+constexpr std::chrono::seconds library_period{5};
 
 } // namespace
 
@@ -125,7 +126,8 @@ void scan_link::ping() {
 
 void scan_link::copy_changes(std::chrono::milliseconds wait,
                              std::set<std::string>& unchanged) {
-  std::map<uint64_t, std::set<std::string>> changed;
+  // By database, and by whether only the expiry of fields has changed them.
+  std::map<std::pair<uint64_t, bool>, std::set<std::string>> changed;
   if (!large_.has_finished(UINT64_MAX))
     wait = {};
   for (size_t i = 0, keys = 0; i < max_notifications && keys < max_changed_keys;
@@ -141,18 +143,44 @@ void scan_link::copy_changes(std::chrono::milliseconds wait,
                key && !context_.map.is_skipped(key->database)
                && slots().has_key(key->name)) {
       unchanged.erase(key->name);
-      keys += changed[key->database].insert(key->name).second ? 1 : 0;
+      keys += changed[{key->database, key->is_field_expiry}]
+                  .insert(key->name)
+                  .second
+                ? 1
+                : 0;
     }
   }
-  for (const auto& [database, keys] : changed)
-    copy(database, {keys.begin(), keys.end()}, false);
+  for (const auto& [group, keys] : changed)
+    copy(group.first, {keys.begin(), keys.end()}, group.second);
+  if (libraries_ && clock::now() - libraries_read_ >= library_period)
+    copy_libraries();
   large_.step();
   // Without replies, an idle subscription would time out.
   if (watch_source())
     ping();
 }
 
+void scan_link::copy_libraries() {
+  libraries_read_ = clock::now();
+  // Functions came with the same version as PEXPIRETIME.
+  if (!is_open() || !report_.ok() || !status().has_exact_expiry)
+    return;
+  auto list = probe.ask(list_libraries_command());
+  auto found = libraries_in(list);
+  if (!found && !core::migration::is_refusal(list.text))
+    return close(list.text);
+  if (!found && !std::exchange(has_warned_of_libraries_, true))
+    report_.say("covey: import: warning: " + name()
+                + " refuses FUNCTION LIST. If it has function libraries, load "
+                  "them into covey yourself.");
+  if (!found || found == libraries_)
+    return;
+  target_.set_libraries(*found, !is_shard());
+  libraries_ = std::move(found);
+}
+
 void scan_link::finish_copies() {
+  copy_libraries();
   for (auto ticket = large_.last_ticket();
        !large_.has_finished(ticket) && is_open() && report_.ok();) {
     poll({});

@@ -2,6 +2,7 @@
 
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/migration/replay_target.hpp"
+#include "covey/core/redis/migration/held_fields.hpp"
 
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -76,6 +77,11 @@ void snapshot_loader::on_part(const file_key& key,
   }
   if (replay_ == nullptr)
     return to->loader->add(key, part);
+  std::deque<std::string> held;
+  if (has_expiring_fields(part.kind, part.items)) {
+    replay_->note_held_fields();
+    held = core::migration::hold_fields(part.items);
+  }
   to->loader->add(
     {key.database, key.name, core::migration::held_expiry(key.expires_at_ms)},
     part);
@@ -99,7 +105,7 @@ void snapshot_loader::on_expired_key(const file_key& key) {
 void snapshot_loader::on_skipped_data(const std::string& what) {
   unsupported_data_.push_back(what);
   report_.lose("covey: the " + what
-               + " was not imported: covey has no functions or modules.");
+               + " was not imported: covey cannot store it.");
 }
 
 import_counts snapshot_loader::totals() const {
@@ -131,6 +137,7 @@ std::string snapshot_loader::load(core::rdb::input& in) {
   in_ = &in;
   in.now_ms = replay_ == nullptr ? wall_clock_ms() : 0;
   stream_database = 0;
+  libraries.clear();
   auto earlier_failures = totals().failures();
   auto why = core::rdb::read_snapshot(in, *this);
   in_ = nullptr;
@@ -142,6 +149,20 @@ std::string snapshot_loader::load(core::rdb::input& in) {
   supervise();
   report_.losses += totals().failures() - earlier_failures;
   return why;
+}
+
+void snapshot_loader::store_libraries() {
+  if (libraries.empty() || !report_.ok())
+    return;
+  if (replay_ != nullptr)
+    return replay_->set_libraries(libraries, false);
+  std::set<std::string> keyspaces;
+  for (const auto& [database, to] : targets_)
+    if (to.loader != nullptr)
+      keyspaces.insert(to.keyspace);
+  if (auto all = map_.all(); keyspaces.empty() && !all.empty())
+    keyspaces.insert(all.begin()->second->name());
+  load_libraries_of_file(libraries, keyspaces, opts_, kv_, report_);
 }
 
 void snapshot_loader::summarize(nlohmann::ordered_json& summary) const {

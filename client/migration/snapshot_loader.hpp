@@ -4,6 +4,7 @@
 
 #include "covey/client/import/value_loader.hpp"
 #include "covey/client/migration/database_map.hpp"
+#include "covey/client/migration/libraries.hpp"
 #include "covey/core/redis/migration/slot_coverage.hpp"
 
 #include <nlohmann/json_fwd.hpp>
@@ -23,6 +24,9 @@ public:
   /// Reads a snapshot, waits for its writes, and returns what is wrong with it,
   /// if anything. The source of `in` must call `supervise` while it waits.
   std::string load(core::rdb::input& in);
+  /// For an import of files: loads the libraries of the last snapshot into the
+  /// keyspaces that have got keys, or else into the first.
+  void store_libraries();
   /// Reports refused keys, and stops the import if the cluster fails.
   void supervise();
   uint64_t imported() const;
@@ -33,6 +37,8 @@ public:
   bool accepts_base = true;
   /// The database that is selected when the replication stream begins.
   uint64_t stream_database = 0;
+  /// Of the last snapshot.
+  library_sources libraries;
   /// Of the keys that were read.
   core::migration::slot_coverage slots;
 
@@ -56,6 +62,9 @@ private:
   void on_part(const file_key& key, core::rdb::value_part& part) override;
   void on_skipped_key(const file_key& key, const std::string& why) override;
   void on_expired_key(const file_key& key) override;
+  void on_library(std::string source) override {
+    add_library(libraries, std::move(source));
+  }
   void on_skipped_data(const std::string& what) override;
   void on_stream_database(uint64_t database) override {
     stream_database = database;

@@ -29,6 +29,8 @@ public:
   core::migration::cluster_nodes nodes();
   /// Nothing if CONFIG is denied.
   std::optional<std::string> setting(const std::string& name);
+  /// For a command that concerns no key.
+  core::reply ask(const redis_command& x);
   /// Runs commands on keys, on the connection that `status` has opened.
   std::vector<core::reply> read(uint64_t database,
                                 const std::vector<redis_command>& commands);
@@ -40,8 +42,6 @@ public:
   }
 
 private:
-  core::reply ask(const redis_command& x);
-
   redis_endpoint source_;
   redis_connection connection_;
   uint64_t selected_ = 0;

@@ -149,6 +149,45 @@ bool verification::compare_databases(source_link& link) {
   return true;
 }
 
+std::vector<std::string> verification::library_differences(source_link& link) {
+  auto wanted = libraries_in(link.probe.ask(list_libraries_command()));
+  if (!wanted)
+    return {};
+  link.catch_up();
+  auto& target = context_.target;
+  std::vector<std::string> result;
+  for (const auto& [database, port_database] : target.databases()) {
+    auto found
+      = target_libraries{target.port, port_database, context_.report}.list();
+    auto differs
+      = [&result, number = database](const std::string& name, const char* how) {
+          result.push_back("covey: function library '" + name + "' of database "
+                           + std::to_string(number) + " differs: " + how + '.');
+        };
+    for (const auto& [name, source] : *wanted)
+      if (auto copy = found.extract(name); !copy || copy.mapped() != source)
+        differs(name, copy ? "the sources differ" : "it is missing in covey");
+    // Other shards may have loaded the rest.
+    if (target.state().shards.size() == 1)
+      for (const auto& [name, source] : found)
+        differs(name, "it exists only in covey");
+  }
+  return result;
+}
+
+void verification::compare_libraries(source_link& link) {
+  // They are not read at one offset, so a change can look like a difference.
+  constexpr int max_readings = 3;
+  auto lines = library_differences(link);
+  for (int i = 1; i < max_readings && !lines.empty(); ++i)
+    lines = library_differences(link);
+  if (!context_.report.ok())
+    return;
+  total.different += lines.size();
+  for (const auto& line : lines)
+    context_.report.say(line);
+}
+
 void verification::run(source_link& link) {
   auto before = total;
   link.repeat_until_done([&] {
@@ -156,6 +195,7 @@ void verification::run(source_link& link) {
     link.catch_up();
     return compare_databases(link);
   });
+  compare_libraries(link);
 }
 
 } // namespace covey::client

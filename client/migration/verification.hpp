@@ -28,6 +28,9 @@ public:
 private:
   /// Returns false if the link was lost.
   bool compare_databases(source_link& link);
+  /// A line for each library that a keyspace lacks, or should not have.
+  std::vector<std::string> library_differences(source_link& link);
+  void compare_libraries(source_link& link);
   void compare_page(source_link& link, key_reader& reader,
                     const key_list& keys);
   /// Compares each page at its own offset, so the key may change meanwhile.

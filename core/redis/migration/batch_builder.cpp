@@ -65,6 +65,9 @@ void batch_builder::plan(source_command& x, const std::string& name,
   } else if (name == "swapdb") {
     database = write_batch::all_databases;
     write.effect.loss = "covey cannot swap databases, so the copy is now wrong";
+  } else if (name == "function") {
+    database = write_batch::all_databases;
+    write.effect = translate(std::move(x.words), now_ms);
   } else if (!plan_transfer(x.words, name, write)) {
     write.effect = translate(std::move(x.words), now_ms);
   }

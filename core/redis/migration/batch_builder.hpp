@@ -40,6 +40,11 @@ struct replayed_write {
   /// It copies a key that SCAN has found, and stands for no command.
   bool is_scanned = false;
 
+  /// It changes the function libraries, and has a batch of its own.
+  bool is_function() const {
+    return !effect.commands.empty()
+           && effect.commands.front().front() == "FUNCTION";
+  }
   /// Such a write has a batch of its own.
   bool is_flush() const {
     return !effect.commands.empty()

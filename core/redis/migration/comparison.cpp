@@ -2,9 +2,11 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/redis/hyperloglog.hpp"
+#include "covey/core/redis/migration/held_fields.hpp"
 #include "covey/core/redis/migration/translation.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
 #include "covey/core/values/collection.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <algorithm>
 
@@ -33,13 +35,30 @@ std::string comparable_stream(const std::string& packed) {
   return encode_items(kept, value_kind::stream);
 }
 
-std::optional<std::string> comparable_value(const std::string& payload) {
+/// Leaves out the fields that are due, which the source may hide before it
+/// deletes them.
+std::string comparable_hash(const std::string& packed, bool is_held,
+                            uint64_t now_ms) {
+  auto items
+    = decode_items(packed, value_kind::hash).value_or(collection_items{});
+  auto held = is_held ? std::deque<std::string>{} : hold_fields(items);
+  auto is_due = [now_ms](const auto& x) {
+    return decode_hash_value(x.second).has_expired(held_expiry(now_ms));
+  };
+  items.erase(std::remove_if(items.begin(), items.end(), is_due), items.end());
+  return items.empty() ? std::string{} : encode_items(items, value_kind::hash);
+}
+
+std::optional<std::string> comparable_value(const std::string& payload,
+                                            bool is_held, uint64_t now_ms) {
   auto value = rdb::decode_payload(payload, SIZE_MAX);
   if (value.status != rdb::payload_status::ok)
     return std::nullopt;
   auto& packed = value.packed_value;
   if (kind_of(packed) == value_kind::stream)
     return comparable_stream(packed);
+  if (kind_of(packed) == value_kind::hash)
+    return comparable_hash(packed, is_held, now_ms);
   if (hyperloglog::has_header(packed)) {
     // A dense sketch stays dense, so merging one gives a single encoding.
     constexpr size_t dense_bytes = 16 + hyperloglog::register_count * 6 / 8;
@@ -70,8 +89,8 @@ std::string difference(const dumped_key& source, const dumped_key& copy,
   }
   if (!copy.payload)
     return "it is missing in covey";
-  auto value = comparable_value(*source.payload);
-  if (!value || value != comparable_value(*copy.payload))
+  auto value = comparable_value(*source.payload, false, now_ms);
+  if (!value || value != comparable_value(*copy.payload, true, now_ms))
     return "the values differ";
   if (!same_expiry(source.expires_at_ms, copy.expires_at_ms))
     return "the expiry times differ";

@@ -10,6 +10,7 @@ namespace {
 
 constexpr const char* server_format = "import-1";
 constexpr const char* shards_format = "import-2";
+constexpr std::string_view held_fields_suffix = "+fields";
 constexpr size_t marker_head_words = 6;
 constexpr size_t words_per_shard = 6;
 
@@ -46,13 +47,14 @@ size_t import_marker::copied_shards() const {
 
 std::string encode_marker(const import_marker& x) {
   auto phase = static_cast<uint64_t>(x.phase);
+  std::string suffix{x.has_held_fields ? held_fields_suffix : ""};
   if (const auto& only = x.shards.front();
       only.slots == whole_source && !only.is_scanned())
-    return x.owner + ' ' + server_format + ' ' + x.mapping + ' '
+    return x.owner + ' ' + server_format + suffix + ' ' + x.mapping + ' '
            + only.replication_id
            + spaced_numbers({x.sequence, phase, only.resume.offset,
                              only.resume.database, only.applied, x.losses});
-  auto result = x.owner + ' ' + shards_format + ' ' + x.mapping
+  auto result = x.owner + ' ' + shards_format + suffix + ' ' + x.mapping
                 + spaced_numbers({x.sequence, phase, x.losses});
   for (const auto& shard : x.shards) {
     for (const auto* word : {&shard.slots, &shard.node, &shard.replication_id})
@@ -65,8 +67,12 @@ std::string encode_marker(const import_marker& x) {
 
 std::optional<import_marker> decode_marker(std::string_view text) {
   std::vector<std::string> words;
-  if (!split_line(text, words))
+  if (!split_line(text, words) || words.size() < 2)
     return std::nullopt;
+  auto format_end = std::min(words[1].find('+'), words[1].size());
+  auto has_held_fields = words[1].substr(format_end) == held_fields_suffix;
+  if (has_held_fields)
+    words[1].resize(format_end);
   if (words.size() == 10 && words[1] == server_format)
     words
       = {words[0],     shards_format, words[2], words[4], words[5], words[9],
@@ -82,9 +88,9 @@ std::optional<import_marker> decode_marker(std::string_view text) {
   };
   if (number(4) > static_cast<uint64_t>(import_phase::finishing))
     return std::nullopt;
-  import_marker result{words[0],  number(3),
-                       words[2],  static_cast<import_phase>(number(4)),
-                       number(5), {}};
+  import_marker result{
+    words[0],  number(3), words[2],       static_cast<import_phase>(number(4)),
+    number(5), {},        has_held_fields};
   for (auto i = marker_head_words; i < words.size(); i += words_per_shard)
     result.shards.push_back({words[i],
                              words[i + 1],
@@ -104,6 +110,8 @@ combine_markers(const std::vector<import_marker>& all) {
                                   [](const auto& x, const auto& y) {
                                     return x.sequence < y.sequence;
                                   });
+  for (const auto& x : all)
+    result.has_held_fields = result.has_held_fields || x.has_held_fields;
   // A change of phase reaches the keyspaces one by one.
   for (auto phase : {import_phase::copying, import_phase::finishing})
     for (const auto& x : all)

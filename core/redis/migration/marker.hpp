@@ -64,6 +64,9 @@ struct import_marker {
   uint64_t losses = 0;
   /// Not empty.
   std::vector<shard_progress> shards{shard_progress{}};
+  /// A field of a hash may have a held expiry time, so finishing must read all
+  /// hashes. Release 0.5.0 cannot read such a marker.
+  bool has_held_fields = false;
 
   /// As `shard_layout`.
   std::vector<std::string> layout() const;

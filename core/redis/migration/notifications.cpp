@@ -17,9 +17,12 @@ std::optional<changed_key> parse_notification(std::string_view channel,
     = to_integer(channel.substr(kind.size(), end - kind.size())).value_or(-1);
   if (database < 0)
     return std::nullopt;
-  return changed_key{
-    static_cast<uint64_t>(database),
-    std::string{kind == "__keyspace@" ? channel.substr(end + 3) : message}};
+  auto key = channel.substr(end + 3);
+  auto event = message;
+  if (kind == "__keyevent@")
+    std::swap(key, event);
+  return changed_key{static_cast<uint64_t>(database), std::string{key},
+                     event == "hexpired"};
 }
 
 std::string title_of_copy(const std::string& key) {

@@ -12,6 +12,8 @@ inline constexpr const char* notification_pattern = "__key*@*__:*";
 struct changed_key {
   uint64_t database = 0;
   std::string name;
+  /// Fields have expired, which no client has caused.
+  bool is_field_expiry = false;
 };
 
 /// Reads a keyspace or a keyevent notification; nothing for other messages.

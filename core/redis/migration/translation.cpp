@@ -1,6 +1,7 @@
 #include "covey/core/redis/migration/translation.hpp"
 
 #include "covey/core/base/text.hpp"
+#include "covey/core/redis/migration/held_fields.hpp"
 
 #include <algorithm>
 #include <map>
@@ -9,8 +10,6 @@ namespace covey::core::migration {
 
 namespace {
 
-constexpr const char* field_expiry_loss
-  = "its fields stay without an expiry time";
 constexpr const char* idempotency_loss
   = "covey does not recognize a repeated XADD";
 constexpr const char* reference_loss
@@ -94,6 +93,7 @@ translation translate_restore(command& x, uint64_t now_ms) {
   if (x[2] != "0")
     x[2] = held_time(is_absolute ? "pxat" : "px", x[2], now_ms);
   x.resize(4);
+  x[3] = hold_fields_of_payload(std::move(x[3]));
   x.front() = "RESTORE";
   x.insert(x.end(), {"REPLACE", "ABSTTL"});
   return single(std::move(x));
@@ -153,16 +153,72 @@ translation translate_entry_deletion(command& x, bool acknowledges) {
   return result;
 }
 
-/// HSETEX and HGETDEL: key [options] FIELDS n ...
-translation translate_fields(command& x, const char* name) {
-  auto fields = index_of(x, "fields");
-  if (fields + 2 >= x.size())
+/// Removes `FIELDS count ...` from `x`, and returns what followed the count.
+/// Options may stand before it, from `first` on, and after it. Each field has
+/// `width` words. Empty if `x` is malformed.
+command take_fields(command& x, size_t first, size_t width) {
+  auto keyword = index_of(x, "fields", first);
+  if (keyword + 2 >= x.size())
+    return {};
+  auto count = static_cast<uint64_t>(to_integer(x[keyword + 1]).value_or(0));
+  if (count == 0 || count > (x.size() - keyword - 2) / width)
+    return {};
+  auto begin = x.begin() + static_cast<ptrdiff_t>(keyword);
+  auto end = begin + static_cast<ptrdiff_t>(2 + count * width);
+  command result(std::make_move_iterator(begin + 2),
+                 std::make_move_iterator(end));
+  x.erase(begin, end);
+  return result;
+}
+
+/// HEXPIRE and its kin. The conditions stay, because they may have held for
+/// only some of the fields.
+translation translate_field_expiry(command& x, std::string_view unit,
+                                   uint64_t now_ms) {
+  auto fields = take_fields(x, 3, 1);
+  if (fields.empty())
     return single(std::move(x));
-  auto expires = false;
-  for (size_t i = 2; i < fields; ++i)
-    expires = expires || is_one_of(lower(x[i]), {"ex", "px", "exat", "pxat"});
-  return single(with_tail({name, x[1]}, x, fields + 2),
-                expires ? field_expiry_loss : "");
+  x[0] = "HPEXPIREAT";
+  x[2] = held_time(unit, x[2], now_ms);
+  return single(with_fields(std::move(x), fields));
+}
+
+/// HSETEX, HGETEX and HGETDEL.
+translation translate_fields(command& x, const std::string& name,
+                             uint64_t now_ms) {
+  auto words = take_fields(x, 2, name == "hsetex" ? 2 : 1);
+  if (words.empty())
+    return single(std::move(x));
+  auto expiry = expiry_options(x, 2, now_ms);
+  if (name == "hgetdel")
+    return single(with_tail({"HDEL", x[1]}, words, 0));
+  if (name == "hgetex" && expiry.size() == 2)
+    return single(with_fields({"HPEXPIREAT", x[1], expiry[1]}, words));
+  if (name == "hgetex")
+    return index_of(x, "persist") < x.size()
+             ? single(with_fields({"HPERSIST", x[1]}, words))
+             : translation{};
+  if (expiry.empty())
+    return single(with_tail({"HSET", x[1]}, words, 0));
+  auto head = with_tail({"HSETEX", x[1]}, expiry, 0);
+  head.insert(head.end(), {"FIELDS", std::to_string(words.size() / 2)});
+  return single(with_tail(std::move(head), words, 0));
+}
+
+/// The result may be applied twice.
+translation translate_function(command& x) {
+  auto action = x.size() > 1 ? lower(x[1]) : "";
+  x.front() = "FUNCTION";
+  if (action == "load" && x.size() > 2)
+    return single({"FUNCTION", "LOAD", "REPLACE", std::move(x.back())});
+  if (action == "restore" && x.size() > 2) {
+    auto flushes = index_of(x, "flush", 3) < x.size();
+    return single(
+      {"FUNCTION", "RESTORE", std::move(x[2]), flushes ? "FLUSH" : "REPLACE"});
+  }
+  if (action == "delete")
+    x[1] = "DELETE";
+  return single(std::move(x));
 }
 
 } // namespace
@@ -198,11 +254,13 @@ translation translate(command x, uint64_t now_ms) {
     {"expireat", "exat"},
     {"pexpireat", "pxat"}};
   auto name = lower(x.front());
-  if (is_one_of(name, {"ping", "replconf", "publish", "spublish", "hpersist"})
+  if (is_one_of(name, {"ping", "replconf", "publish", "spublish"})
       || (name == "script" && index_of(x, "load", 1) != 1))
     return {};
   if (name == "flushdb")
     return single({"FLUSHDB"});
+  if (name == "function")
+    return translate_function(x);
   if (x.size() < 3)
     return single(name == "delex" ? with_tail({"DEL"}, x, 1) : std::move(x));
   if (auto unit = expiry_units.find(name); unit != expiry_units.end())
@@ -227,10 +285,12 @@ translation translate(command x, uint64_t now_ms) {
     return translate_entry_deletion(x, name == "xackdel");
   if (is_one_of(name, {"xcfgset", "xidmprecord"}))
     return {{}, idempotency_loss};
-  if (is_one_of(name, {"hexpire", "hpexpire", "hexpireat", "hpexpireat"}))
-    return {{}, field_expiry_loss};
-  if (is_one_of(name, {"hsetex", "hgetdel"}))
-    return translate_fields(x, name == "hsetex" ? "HSET" : "HDEL");
+  if (auto unit
+      = expiry_units.find(std::string_view{name}.substr(name.empty() ? 0 : 1));
+      unit != expiry_units.end() && name.front() == 'h')
+    return translate_field_expiry(x, unit->second, now_ms);
+  if (is_one_of(name, {"hsetex", "hgetex", "hgetdel"}))
+    return translate_fields(x, name, now_ms);
   return single(std::move(x));
 }
 

@@ -10,7 +10,7 @@ namespace covey::core::rdb {
 
 namespace {
 
-/// Of keys and libraries in messages.
+/// Of keys in messages.
 constexpr size_t max_quoted_bytes = 128;
 
 void read_header(input& in) {
@@ -82,16 +82,6 @@ void skip_array(input& in) {
   }
 }
 
-/// The source begins with a line such as "#!lua name=mylib".
-std::string library_name(std::string_view source) {
-  constexpr std::string_view label = "name=";
-  auto line = source.substr(0, std::min(source.find('\n'), max_quoted_bytes));
-  auto start = line.find(label);
-  if (start != std::string_view::npos)
-    line.remove_prefix(start + label.size());
-  return std::string{line.substr(0, line.find_first_of(" \r"))};
-}
-
 void read_key(input& in, value_type type, file_key& key,
               file_visitor& visitor) {
   in.skipped_bytes = 0;
@@ -142,16 +132,16 @@ bool read_record(input& in, opcode code, file_key& next,
     auto ms = signed_little_endian(in.raw(bytes)) * ms_per_unit;
     next.expires_at_ms = static_cast<uint64_t>(std::max<int64_t>(ms, 1));
   };
-  auto report = [&](const char* what, const std::string& name) {
-    if (in.ok())
-      visitor.on_skipped_data(what + name + "'");
-  };
   switch (code) {
     case opcode::function_library:
-      report("function library '", library_name(in.string().value_or("")));
+      if (auto source = in.string(); in.ok() && source)
+        visitor.on_library(std::move(*source));
+      else if (in.ok())
+        visitor.on_skipped_data("function library above 32 MB");
       return true;
     case opcode::module_data:
-      report("global data of module '", skip_module_fields(in));
+      if (auto name = skip_module_fields(in); in.ok())
+        visitor.on_skipped_data("global data of module '" + name + "'");
       return true;
     case opcode::extension:
       in.fail(in.version == valkey_version

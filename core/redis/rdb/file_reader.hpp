@@ -24,7 +24,10 @@ public:
   virtual void on_skipped_key(const file_key& key, const std::string& why) = 0;
   /// The key is a hash whose fields have all expired by `input::now_ms`.
   virtual void on_expired_key(const file_key&) {}
-  /// The file has data that belongs to no key, such as "function library 'x'".
+  /// The source of a function library, which belongs to all databases.
+  virtual void on_library(std::string) {}
+  /// The file has other data that belongs to no key, such as "global data of
+  /// module 'x'".
   virtual void on_skipped_data(const std::string& what) = 0;
   /// The database that is selected when the replication stream begins.
   virtual void on_stream_database(uint64_t) {}

@@ -153,7 +153,7 @@ class FollowTest(ReplayCase):
         run(server, "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >")
         run(server, "XACKDEL s g IDS 1 299-1", "PFADD p a b", "ARSET array 0 a", "DEL array")
         said = self.finish(5).err
-        self.assertIn("2 keys or writes were named", said)
+        self.assertIn("1 keys or writes were named", said)
 
     def replica_of(self, server: Any) -> Any:
         replica = self.start_server(SERVER, "--dbfilename", "replica.rdb")

@@ -127,10 +127,6 @@ class ImportTest(MigrationCase):
         self.server.mset({"k" * 20_000: 1, "huge": bytes(2 << 20), "fine": 1})
         self.server.rpush("list", *range(LARGE), bytes(2 << 20))
         phrases = ["key 'kkk", "key 'huge'", "key 'list'", "1 keys imported, 3 failed"]
-        if SOURCE == SERVER:
-            source = "#!lua name=mylib\nredis.register_function('f', function() end)"
-            self.server.execute_command("FUNCTION", "LOAD", source)
-            phrases.append("function library 'mylib'")
         self.server.save()
         self.assert_says(self.covey("default", "import", self.file), 5, *phrases)
         self.assertEqual(self.default.keys(), [b"fine"])

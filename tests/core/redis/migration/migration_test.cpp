@@ -62,11 +62,33 @@ CAF_TEST(expiry times are absolute and held and conditions are dropped) {
   CAF_CHECK_EQUAL(released_expiry(held_expiry(7)), 7U);
 }
 
+CAF_TEST(the expiry times of fields are held too) {
+  CAF_CHECK_EQUAL(translated("hsetex h fields 1 ex v fnx px 9"),
+                  "HSETEX h PXAT 100000000005009 FIELDS 1 ex v;");
+  CAF_CHECK_EQUAL(translated("hsetex h fxx fields 1 f v"), "HSET h f v;");
+  CAF_CHECK_EQUAL(translated("hexpireat h 9 gt fields 2 a b"),
+                  "HPEXPIREAT h 100000000009000 gt FIELDS 2 a b;");
+  CAF_CHECK_EQUAL(translated("hgetex h persist fields 1 a"),
+                  "HPERSIST h FIELDS 1 a;");
+  CAF_CHECK_EQUAL(translated("hsetex h fields 2 f v"),
+                  "hsetex h fields 2 f v;");
+  import_marker x{"1", 2, "m"};
+  x.has_held_fields = true;
+  CAF_CHECK(decode_marker(encode_marker(x)).value().has_held_fields);
+}
+
+CAF_TEST(a change of the libraries is for all databases and can be repeated) {
+  CAF_CHECK_EQUAL(translated("function load code"),
+                  "FUNCTION LOAD REPLACE code;");
+  CAF_CHECK_EQUAL(translated("function restore x append"),
+                  "FUNCTION RESTORE x REPLACE;");
+  CAF_CHECK_EQUAL(batches_of({"set a 1", "function flush"}),
+                  "0-1 0:1;1-2 18446744073709551615:1;");
+}
+
 CAF_TEST(newer commands become older ones or are named) {
   CAF_CHECK_EQUAL(translated("xadd s keepref maxlen = 2 limit 9 1-1 limit v"),
                   "xadd s maxlen 2 1-1 limit v;");
-  CAF_CHECK_EQUAL(translated("hsetex h pxat 9 fields 1 f v"),
-                  "(loss) HSET h f v;");
   CAF_CHECK_EQUAL(translated("xackdel s g ids 1 1-1"),
                   "XACK s g 1-1;XDEL s 1-1;");
   CAF_CHECK_EQUAL(translated("publish c m"), "");

@@ -104,6 +104,9 @@ struct file_log final : rdb::file_visitor {
                       const std::string& why) override {
     text += key.name + ": " + why + ';';
   }
+  void on_library(std::string source) override {
+    text += source + ';';
+  }
   void on_skipped_data(const std::string& what) override {
     text += what + ';';
   }
@@ -169,7 +172,7 @@ CAF_TEST(what cannot be imported is named and the rest is read) {
   CAF_CHECK_EQUAL(log.error, "");
   CAF_CHECK_EQUAL(
     log.text,
-    "function library 'lib';global data of module 'ReJSON-RL';m: it has the "
+    "#!lua name=lib\nx;global data of module 'ReJSON-RL';m: it has the "
     "module type 'ReJSON-RL', and covey has no modules;b: it has a string of "
     "4294967295 bytes, which is above any limits.value-bytes;e: it has no "
     "elements;0:s@0#0;");
