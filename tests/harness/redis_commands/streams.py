@@ -187,6 +187,10 @@ def without_times(reply: Any) -> Any:
     """For XINFO, whose lists of pending entries end with a time and a count."""
     if not isinstance(reply, list):
         return reply
+    # Redis 7.0 lacks these two fields.
+    for name in b"inactive", b"active-time":
+        if name in reply:
+            reply = reply[: reply.index(name)] + reply[reply.index(name) + 2:]
     result = [without_times(x) for x in reply]
     for i, (name, value) in enumerate(zip(reply, reply[1:])):
         if name in (b"radix-tree-keys", b"radix-tree-nodes", b"seen-time", b"idle"):

@@ -49,6 +49,8 @@ class RedisCompareTest(DifferentialCase):
         )
         # QUIT ends each comparison. Other tests check the commands that describe the server.
         sent = {"quit", "monitor", "role"}
+        # functions_test.py compares these with Valkey.
+        sent |= {"function", "fcall", "fcall_ro"}
         for generator in generators():
             lines = draw_lines(generator.command, Author(2), DEFAULT_COMMANDS // 2)
             sent |= {words[0].lower() for group in lines for words in group}

@@ -1,0 +1,183 @@
+"""FUNCTION and FCALL reply as in Valkey 9, and the libraries are as durable as the data."""
+
+import concurrent.futures
+import json
+import pathlib
+import tempfile
+from typing import Any
+
+from tests.harness import skips
+from tests.harness.cluster import Cluster, ProcessTest, wait_until
+from tests.harness.redis_case import with_redis
+from tests.harness.resp import Connection
+from tests.harness.valkey import WAIT_SECONDS, needs_valkey, start_valkey
+
+KEYSPACES = {
+    "default": {"policy": "linearizable"},
+    "sharded": {"policy": "linearizable", "partitions": 4, "default-ttl-s": 1},
+    "lww": {"policy": "lww"},
+}
+LIBRARY = """#!lua name=app
+local prefix = 'n='
+redis.register_function{function_name='Echo', description='its arguments',
+  callback=function(keys, args) return {keys, args} end, flags={'no-writes', 'allow-stale'}}
+redis.register_function('add', function(keys, args)
+  return prefix .. redis.call('incrby', keys[1], args[1]) end)
+server.register_function{function_name='cheat', flags={'no-writes'},
+  callback=function(keys) return server.call('set', keys[1], 1) end}
+redis.register_function('globals', function() return KEYS end)
+"""
+BAD_LIBRARIES = [
+    "return 1", "#!lua\nreturn 1", "#!lua name=a", "#!js name=a\n", "#!lua name=a x=1\n",
+    "#!lua name=a name=b\n", "#!lua name=a-b\n", "#!lua name=a\nreturn 1", "#!lua name=a\nx x",
+    "#!lua name=a\nx = 1", "#!lua name=a\nredis.call('ping')", "#!lua name=a\nwhile true do end",
+    *(
+        f"#!lua name=a\nlocal f = function() end redis.register_function{arguments}"
+        for arguments in (
+            "()", "('f')", "({}, f)", "('f', 1)", "('f-1', f)", "('ADD', f)", "{callback=f}",
+            "{function_name='f'}", "{function_name='f', callback=f, x=1}",
+            "{function_name='f', callback=f, flags={'x'}}",
+            "{function_name='f', callback=f, flags=1}",
+            "{function_name='f', callback=f, description={}}",
+            "('f', f) redis.register_function('f', f)",
+        )
+    ),
+]
+
+
+def constant(name: str, value: int) -> str:
+    return f"#!lua name={name}\nredis.register_function('{name}', function() return {value} end)"
+
+
+def without_wording(reply: Any) -> Any:
+    """An error keeps only its code, and the items of a list of lists are sorted."""
+    if not isinstance(reply, list):
+        return reply.split()[0] if isinstance(reply, str) else reply
+    items = [without_wording(x) for x in reply]
+    return sorted(items, key=repr) if all(isinstance(x, list) for x in items) else items
+
+
+class FunctionsCase(ProcessTest):
+    cluster: Any
+    ports: dict[str, int]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = Cluster(3, KEYSPACES)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.shared = [cls.cluster]
+        cls.ports = with_redis(cls.cluster, **{"redis.databases": json.dumps([*KEYSPACES])})
+        cls.cluster.start()
+
+    def setUp(self) -> None:
+        for database in 0, 1:
+            client = self.connect("n1", database)
+            for words in ["FUNCTION", "LOAD", constant("probe", 1)], ["FUNCTION", "FLUSH"]:
+                wait_until(lambda: client.run(words) in (b"probe", "+OK"), WAIT_SECONDS, "ready")
+            client.run(["FLUSHDB"])
+
+    def connect(self, name: str, database: int = 0) -> Connection:
+        client = self.enterContext(Connection(self.ports[name], WAIT_SECONDS))
+        client.run(["SELECT", database])
+        if database < 2:
+            wait_until(lambda: client.run(["DBSIZE"])[0] == ":", WAIT_SECONDS, "leaders")
+        return client
+
+
+class FunctionsTest(FunctionsCase):
+    @needs_valkey
+    def test_replies_match_valkey(self) -> None:
+        calls = (
+            "FCALL echo 1 k a b; FCALL_RO ECHO 0; FCALL add 1 n 2; FCALL add 1 n x; FCALL_RO add 1 n 1;"
+            "FCALL cheat 1 k; FCALL globals 0; FCALL none 0; FCALL add x; FCALL add -1; FCALL add 2 n;"
+            "MULTI; FCALL add 1 n 1; FCALL add 1 n 2; FCALL add 3 n; FCALL none 0; EXEC;"
+            "MULTI; CLIENT GETNAME; FCALL add 1 n 1; FCALL add 1 n 2; FCALL echo 0 x; EXEC;"
+            "DBSIZE; KEYS *; RANDOMKEY; FLUSHALL; DBSIZE; KEYS *; SCAN 0 COUNT 1000; RANDOMKEY;"
+            "MULTI; DBSIZE; KEYS *; SCAN 0; EXEC; FCALL add 1 n 1; FUNCTION LIST WITHCODE;"
+            "FUNCTION LIST LIBRARYNAME A*; FUNCTION LIST LIBRARYNAME b; FUNCTION LIST x; FUNCTION STATS;"
+            "FUNCTION KILL; FUNCTION DELETE none; FUNCTION FLUSH x; FUNCTION RESTORE x; FUNCTION x;"
+            "FUNCTION DELETE app; FCALL add 1 n 1; FUNCTION LIST"
+        )
+        lines = [["FUNCTION", "LOAD", x] for x in (LIBRARY, LIBRARY, *BAD_LIBRARIES)]
+        lines += [["FUNCTION", "LOAD", "REPLACE", LIBRARY], ["EVAL", "return 1", "1", "secret"]]
+        lines += [line.split() for line in calls.split(";")]
+        valkey = self.enterContext(Connection(start_valkey(self.addCleanup)))
+        both = (without_wording(x.run_pipeline(lines)) for x in (valkey, self.connect("n2")))
+        for words, expected, found in zip(lines, *both, strict=True):
+            self.assertEqual(found, expected, words)
+
+    @needs_valkey
+    def test_dump_restore_and_export_exchange_libraries_with_valkey(self) -> None:
+        ours = self.connect("n1")
+        valkey = self.enterContext(Connection(start_valkey(self.addCleanup)))
+        valkey.run(["FUNCTION", "LOAD", LIBRARY])
+        restore = ["FUNCTION", "RESTORE", valkey.run(["FUNCTION", "DUMP"])]
+        ours.run(["FUNCTION", "LOAD", constant("own", 5)])
+        self.assertEqual(ours.run(restore), "+OK")
+        self.assertEqual(ours.run(restore), "-ERR Library 'app' already exists")
+        self.assertEqual(ours.run([*restore, "REPLACE"]), "+OK")
+        self.assertEqual(valkey.run([*restore[:2], ours.run(["FUNCTION", "DUMP"]), "FLUSH"]), "+OK")
+        self.assertEqual(valkey.run(["FCALL", "own", 0]), ":5")
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "dump.rdb"
+        self.done(self.cluster.covey("export", "--rdb", file))
+        with Connection(start_valkey(self.addCleanup, "--dir", str(file.parent))) as loaded:
+            wait_until(lambda: loaded.run(["FCALL", "own", 0]) == ":5", WAIT_SECONDS, "the file loads")
+            self.assertEqual(loaded.run(["DBSIZE"]), ":0")
+        self.assertEqual(ours.run([*restore, "FLUSH"]), "+OK")
+        self.assertEqual(ours.run(["FCALL", "own", 0]), "-ERR Function not found")
+
+    def test_every_node_and_partition_runs_the_last_acknowledged_version(self) -> None:
+        clients = [self.connect(name, 1) for name in self.ports for _ in range(2)]
+        for version in range(12):
+            load = ["FUNCTION", "LOAD", "REPLACE", constant("f", version)]
+            self.assertEqual(clients[version % len(clients)].run(load), b"f")
+            for client in clients:
+                replies = client.run_pipeline([["FCALL", "f", 1, key] for key in "abcd"])
+                self.assertEqual(replies, [f":{version}"] * 4)
+        # The keyspace's default TTL deletes keys, but no function.
+        clients[0].run(["SET", "k", 1])
+        wait_until(lambda: clients[0].run(["DBSIZE"]) == ":0", WAIT_SECONDS, "the key expires")
+        self.assertEqual(len(clients[0].run(["FUNCTION", "LIST"])), 1)
+
+    def test_concurrent_loads_lose_no_library(self) -> None:
+        clients = [self.connect(name) for name in self.ports for _ in range(4)]
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            loads = [["FUNCTION", "LOAD", constant(f"f{i}", i)] for i in range(len(clients))]
+            names = list(pool.map(Connection.run, clients, loads))
+        calls = [["FCALL", name, 0] for name in names]
+        self.assertEqual(clients[0].run_pipeline(calls), [f":{i}" for i in range(len(clients))])
+
+    def test_a_database_has_its_own_functions_and_those_of_database_0(self) -> None:
+        first, second, leaderless = (self.connect("n1", i) for i in range(3))
+        first.run(["FUNCTION", "LOAD", constant("f", 0)])
+        self.assertEqual(second.run(["FCALL", "f", 0]), ":0")
+        second.run(["FUNCTION", "LOAD", constant("f", 1)])
+        self.assertEqual([x.run(["FCALL", "f", 0]) for x in (first, second)], [":0", ":1"])
+        for words in ["FCALL", "f", 0], ["FUNCTION", "LOAD", constant("f", 2)]:
+            self.assertIn("needs a keyspace with the policy 'linearizable'", leaderless.run(words))
+
+
+class FailoverTest(FunctionsCase):
+    def test_functions_survive_failovers_and_a_paused_node_runs_no_old_version(self) -> None:
+        self.connect("n1").run(["FUNCTION", "LOAD", constant("f", 0)])
+        for version, node in enumerate(self.cluster, 1):
+            paused = self.connect(node.name)
+            self.assertEqual(paused.run(["FCALL", "f", 0]), f":{version - 1}")
+            node.freeze()
+            other = self.connect(next(name for name in self.ports if name != node.name))
+            load = ["FUNCTION", "LOAD", "REPLACE", constant("f", version)]
+            wait_until(lambda: other.run(load) == b"f", WAIT_SECONDS, "the library is replaced")
+            paused.send(["FCALL", "f", 0])
+            node.thaw()
+            try:
+                self.assertRegex(paused.read(), f"^(:{version}$|-)")
+            except ConnectionResetError:
+                pass
+            self.cluster.wait_until_whole()
+        self.cluster.kill_all()
+        self.cluster.start()
+        self.assertEqual(self.connect("n2").run(["FCALL", "f", 0]), ":3")
+
+
+if __name__ == "__main__":
+    skips.main()
