@@ -88,15 +88,16 @@ class FunctionsTest(FunctionsCase):
     @needs_valkey
     def test_replies_match_valkey(self) -> None:
         calls = (
-            "FCALL echo 1 k a b; FCALL_RO ECHO 0; FCALL add 1 n 2; FCALL add 1 n x; FCALL_RO add 1 n 1;"
-            "FCALL cheat 1 k; FCALL globals 0; FCALL none 0; FCALL add x; FCALL add -1; FCALL add 2 n;"
+            "FCALL echo 1 k a b; FCALL_RO ECHO 0; FCALL add 1 n 2; FCALL add 1 n x;"
+            "FCALL_RO add 1 n 1; FCALL cheat 1 k; FCALL globals 0; FCALL none 0; FCALL add x;"
+            "FCALL add -1; FCALL add 2 n;"
             "MULTI; FCALL add 1 n 1; FCALL add 1 n 2; FCALL add 3 n; FCALL none 0; EXEC;"
             "MULTI; CLIENT GETNAME; FCALL add 1 n 1; FCALL add 1 n 2; FCALL echo 0 x; EXEC;"
             "DBSIZE; KEYS *; RANDOMKEY; FLUSHALL; DBSIZE; KEYS *; SCAN 0 COUNT 1000; RANDOMKEY;"
             "MULTI; DBSIZE; KEYS *; SCAN 0; EXEC; FCALL add 1 n 1; FUNCTION LIST WITHCODE;"
-            "FUNCTION LIST LIBRARYNAME A*; FUNCTION LIST LIBRARYNAME b; FUNCTION LIST x; FUNCTION STATS;"
-            "FUNCTION KILL; FUNCTION DELETE none; FUNCTION FLUSH x; FUNCTION RESTORE x; FUNCTION x;"
-            "FUNCTION DELETE app; FCALL add 1 n 1; FUNCTION LIST"
+            "FUNCTION LIST LIBRARYNAME A*; FUNCTION LIST LIBRARYNAME b; FUNCTION LIST x;"
+            "FUNCTION STATS; FUNCTION KILL; FUNCTION DELETE none; FUNCTION FLUSH x;"
+            "FUNCTION RESTORE x; FUNCTION x; FUNCTION DELETE app; FCALL add 1 n 1; FUNCTION LIST"
         )
         lines = [["FUNCTION", "LOAD", x] for x in (LIBRARY, LIBRARY, *BAD_LIBRARIES)]
         lines += [["FUNCTION", "LOAD", "REPLACE", LIBRARY], ["EVAL", "return 1", "1", "secret"]]
@@ -121,7 +122,7 @@ class FunctionsTest(FunctionsCase):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "dump.rdb"
         self.done(self.cluster.covey("export", "--rdb", file))
         with Connection(start_valkey(self.addCleanup, "--dir", str(file.parent))) as loaded:
-            wait_until(lambda: loaded.run(["FCALL", "own", 0]) == ":5", WAIT_SECONDS, "the file loads")
+            wait_until(lambda: loaded.run(["FCALL", "own", 0]) == ":5", WAIT_SECONDS, "the load")
             self.assertEqual(loaded.run(["DBSIZE"]), ":0")
         self.assertEqual(ours.run([*restore, "FLUSH"]), "+OK")
         self.assertEqual(ours.run(["FCALL", "own", 0]), "-ERR Function not found")

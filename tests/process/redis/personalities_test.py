@@ -124,7 +124,7 @@ class OneServerTest(ComparisonCase):
                 # A confirmation waits only briefly for a node that does not respond.
                 expected = counts(publishers[node])[0]
                 wait_until(
-                    lambda: all(counts(x)[0] == expected for x in publishers), WAIT_SECONDS, "counts"
+                    lambda: all(counts(x)[0] == expected for x in publishers), WAIT_SECONDS, "count"
                 )
                 seen += [counts(x) for x in publishers]
             for subscriber in subscribers:
@@ -236,7 +236,8 @@ class OneServerTest(ComparisonCase):
         def scenario(connect: Connect) -> list[Any]:
             client = connect(0)
             lines = (
-                "ZADD z 1 a 2.5 b; ZRANK z b WITHSCORE; ZREVRANK z b withscore; ZRANK z c WITHSCORE;"
+                "ZADD z 1 a 2.5 b; ZRANK z b WITHSCORE; ZREVRANK z b withscore;"
+                "ZRANK z c WITHSCORE;"
                 "ZRANK none c WITHSCORE; ZRANK z a x; ZRANK z a WITHSCORE x; HSET h f v;"
                 "HSCAN h 0 NOVALUES COUNT 5; CLIENT SETINFO LIB-NAME app; CLIENT SETINFO x y;"
                 "CLIENT NO-TOUCH ON; CLIENT NO-TOUCH x; WAITAOF x 0 0; WAITAOF 0 0 -1"
@@ -367,9 +368,8 @@ class FailureTest(ProcessTest):
 
         def wait_for_count(name: str, count: int) -> None:
             publisher = connect(name)
-            wait_until(
-                lambda: publisher.run(["PUBLISH", "news", "x"]) == f":{count}", WAIT_SECONDS, "count"
-            )
+            publish = ["PUBLISH", "news", "x"]
+            wait_until(lambda: publisher.run(publish) == f":{count}", WAIT_SECONDS, "the count")
 
         for name in "n1", "n3", "n3":
             connect(name).run(["SUBSCRIBE", "news"])

@@ -53,7 +53,7 @@ CAF_TEST(a small hash is one row with a fixed format) {
   call({"hset", "h", "b", "22", "a", ""});
   auto stored_head = head();
   CAF_CHECK(stored_head.is_packed());
-  CAF_CHECK_EQUAL(stored_head.value, std::string("\2a\0\2b\2", 6) + "22");
+  CAF_CHECK_EQUAL(stored_head.value, std::string("\1a\0\1b\2", 6) + "22");
   CAF_CHECK_EQUAL(element_rows(), 0U);
   stored.lookups = stored.scanned_rows = 0;
   CAF_CHECK_EQUAL(fields().size(), 2U);
@@ -84,6 +84,13 @@ CAF_TEST(a hash keeps its expiry when it spills and is packed again) {
   CAF_CHECK(head().is_packed());
   CAF_CHECK_EQUAL(element_rows(), 0U);
   CAF_CHECK(call({"pttl", "h"}).number == 5000);
+}
+
+CAF_TEST(a hash that spills and shrinks in one command leaks no rows) {
+  call({"hset", "h", "a", "1"});
+  call({"hset", "h", "b", std::string(2000, 'x'), "b", "2"});
+  call({"del", "h"});
+  CAF_CHECK_EQUAL(element_rows(), 0U);
 }
 
 CAF_TEST(changes of a few large fields do not scan the hash again) {
