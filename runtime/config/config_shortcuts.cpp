@@ -94,12 +94,16 @@ void derive_cluster_port(const text_list& presets, node_config& config) {
     = redis.cluster && written.count("redis.cluster") > 0
       && is_loopback(listen_host(config.node, redis))
       && redis.announce_address.empty() && redis.announce_port == 0;
+  auto port = redis.port + offset;
+  const std::set<uint32_t> taken{config.node.port, config.http.port,
+                                 redis.sentinel_port, config.memcached.port,
+                                 config.dynamodb.port};
   config.is_cluster_port_implied
-    = redis.port != 0 && redis.port + offset <= UINT16_MAX
-      && (config.advertises_cluster_port
+    = redis.port != 0 && port <= UINT16_MAX && taken.count(port) == 0
+      && (config.advertises_cluster_port || !config.has_file
           || std::count(presets.begin(), presets.end(), "redis") > 0);
   if (config.is_cluster_port_implied)
-    redis.cluster_port = static_cast<uint16_t>(redis.port + offset);
+    redis.cluster_port = static_cast<uint16_t>(port);
 }
 
 } // namespace covey::runtime

@@ -110,8 +110,8 @@ private:
   std::optional<bus_links> links_;
   redis::port_monitor monitor_{*this};
   redis::command_slots slots_;
-  std::optional<port_broker> broker_;
   std::optional<redis::known_scripts> scripts_;
+  std::optional<port_broker> broker_;
   redis::blocked_clients blocked_{*this, [] {
                                     return uptime_us() / 1000;
                                   }};
