@@ -28,22 +28,42 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
 
 # The cluster forms once all three nodes are running, so no node may depend on another.
+# Each node has its own port for Redis Cluster clients, with the same number on the host, so that
+# one cluster map is valid in both places.
 services:
   n1:
     <<: *node
     build: .
     hostname: n1
-    ports: ["127.0.0.1:6379:6379", "127.0.0.1:7201:7201", "127.0.0.1:21211:11211", "127.0.0.1:28000:8000"]
+    command: [--redis.cluster-port=17379]
+    ports:
+      - "127.0.0.1:6379:6379"
+      - "127.0.0.1:17379:17379"
+      - "127.0.0.1:7201:7201"
+      - "127.0.0.1:21211:11211"
+      - "127.0.0.1:28000:8000"
     volumes: ["n1:/var/lib/covey"]
   n2:
     <<: *node
     hostname: n2
-    ports: ["127.0.0.1:6380:6379", "127.0.0.1:7202:7201", "127.0.0.1:21212:11211", "127.0.0.1:28001:8000"]
+    command: [--redis.cluster-port=17380]
+    ports:
+      - "127.0.0.1:6380:6379"
+      - "127.0.0.1:17380:17380"
+      - "127.0.0.1:7202:7201"
+      - "127.0.0.1:21212:11211"
+      - "127.0.0.1:28001:8000"
     volumes: ["n2:/var/lib/covey"]
   n3:
     <<: *node
     hostname: n3
-    ports: ["127.0.0.1:6381:6379", "127.0.0.1:7203:7201", "127.0.0.1:21213:11211", "127.0.0.1:28002:8000"]
+    command: [--redis.cluster-port=17381]
+    ports:
+      - "127.0.0.1:6381:6379"
+      - "127.0.0.1:17381:17381"
+      - "127.0.0.1:7203:7201"
+      - "127.0.0.1:21213:11211"
+      - "127.0.0.1:28002:8000"
     volumes: ["n3:/var/lib/covey"]
   # Applies the description and exits.
   apply:

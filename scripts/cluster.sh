@@ -14,15 +14,15 @@ cd "$(dirname "$0")/.."
 
 bin=${COVEY_BIN:-build/release}
 nodes=(n1 n2 n3)
-# By "SECTION.NODE", where SECTION is the section of the port's setting.
+# By "SECTION.NODE", where SECTION is the section of the port's setting, or redis-cluster.
 declare -A port
 case ${2:-} in
   run)
     configs='' target=run data=${COVEY_DATA:-data/all} protocols=(redis memcached dynamodb)
     port=(
-      [node.n1]=7101 [redis.n1]=7379 [memcached.n1]=11311 [dynamodb.n1]=8000 [http.n1]=7201
-      [node.n2]=7102 [redis.n2]=7380 [memcached.n2]=11312 [dynamodb.n2]=8001 [http.n2]=7202
-      [node.n3]=7103 [redis.n3]=7381 [memcached.n3]=11313 [dynamodb.n3]=8002 [http.n3]=7203
+      [node.n1]=7101 [redis.n1]=7379 [redis-cluster.n1]=18379 [memcached.n1]=11311 [dynamodb.n1]=8000 [http.n1]=7201
+      [node.n2]=7102 [redis.n2]=7380 [redis-cluster.n2]=18380 [memcached.n2]=11312 [dynamodb.n2]=8001 [http.n2]=7202
+      [node.n3]=7103 [redis.n3]=7381 [redis-cluster.n3]=18381 [memcached.n3]=11313 [dynamodb.n3]=8002 [http.n3]=7203
     )
     ;;
   redis | memcached | dynamodb) configs=configs/$2 target=$2 data=${COVEY_DATA:-data/$2} protocols=("$2") ;;
@@ -33,7 +33,8 @@ if [ -n "$configs" ]; then
   for node in "${nodes[@]}"; do
     while read -r section number; do
       port[$section.$node]=$number
-    done < <(awk -F '[][ ]' '/^\[/ {section = $2} /^port = / {print section, $3}' "$configs/$node.conf")
+    done < <(awk -F '[][ ]' '/^\[/ {section = $2} /^port = / {print section, $3}
+      /^cluster-port = / {print section "-cluster", $3}' "$configs/$node.conf")
   done
 fi
 start_seconds=60
@@ -164,6 +165,7 @@ flags_of() {
   printf -- '--preset=%s\n' "${protocols[@]}"
   for node in "${nodes[@]}"; do echo "--join=$node=127.0.0.1:${port[node.$node]}"; done
   for section in "${protocols[@]}" http; do echo "--$section.port=${port[$section.$1]}"; done
+  echo "--redis.cluster-port=${port[redis-cluster.$1]}"
 }
 
 # Prints the addresses of each protocol once all nodes serve it.
@@ -178,6 +180,9 @@ announce_ports() {
     done
     say "${title[$protocol]} clients can use ${scheme[$protocol]:-}127.0.0.1:${port[$protocol.n1]}," \
       "or port ${port[$protocol.n2]} or ${port[$protocol.n3]}"
+    [ "$protocol" != redis ] || [ -z "${port[redis-cluster.n1]:-}" ] ||
+      say "Redis Cluster clients can use 127.0.0.1:${port[redis-cluster.n1]}," \
+        "or port ${port[redis-cluster.n2]} or ${port[redis-cluster.n3]}"
   done
   [ "$target" != run ] || say "the console is at http://127.0.0.1:${port[http.n1]}/"
   [ "127.0.0.1:${port[node.n1]}" = "${COVEY_NODES:-127.0.0.1:7101}" ] ||

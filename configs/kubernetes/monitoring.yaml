@@ -391,7 +391,8 @@ spec:
             writes
         expr: |-
           max by (cluster, keyspace) (
-            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0)
+            covey_keyspace_bytes / (covey_keyspace_quota_bytes > 0 unless (covey_keyspace_evicts == 1
+              unless ignoring (quota) rate(covey_keyspace_quota_rejections_total{quota="size"}[2m]) > 0))
             * on (job, instance) group_left (cluster) covey_node_info) >= 1
         for: 2m
         labels:

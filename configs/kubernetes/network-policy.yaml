@@ -21,6 +21,7 @@ spec:
       ports:
         - port: 7101
         - port: 6379
+        - port: 17379
     # The metrics and the console.
     - from:
         - namespaceSelector:

@@ -22,3 +22,4 @@ spec:
   ports:
     - {name: native, port: 7101, targetPort: native}
     - {name: redis, port: 6379, targetPort: redis}
+    - {name: redis-cluster, port: 17379, targetPort: redis-cluster}

@@ -101,6 +101,7 @@ spec:
           ports:
             - {name: native, containerPort: 7101}
             - {name: redis, containerPort: 6379}
+            - {name: redis-cluster, containerPort: 17379}
             - {name: http, containerPort: 7201}
           # Succeeds during recovery and while the node waits for others, so there is no
           # startup probe.

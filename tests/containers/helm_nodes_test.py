@@ -11,7 +11,7 @@ from typing import Any
 
 from api_server import AVAILABLE
 from kubelet import Cluster
-from load import connect
+from load import check_cluster_client, connect, known_hosts
 from manifests import ARCHIVER, Chart, render
 from network import isolate
 from runtime import Container, ContainerTest, runtime
@@ -58,6 +58,13 @@ class NodesTest(ContainerTest):
     def cluster_version(self) -> str:
         return str(json.loads(self.covey("status", "--json"))["cluster_version"])
 
+    def check_cluster_port(self, port: int, **options: Any) -> None:
+        domain = f"{self.chart.namespace}.svc"
+        pods = {f"{k}.covey.{domain}": x.container.address for k, x in self.cluster.pods.items()}
+        with known_hosts(pods | {f"covey-client.{domain}": self.address}):
+            masters = sorted(f"{name}:{port}" for name in pods)
+            check_cluster_client(f"covey-client.{domain}", port, masters, **options)
+
     def check_pre_stop(self) -> None:
         pod = self.cluster.pods["covey-0"]
         self.assertIn("may be stopped", pod.container.execute(*pod.pre_stop()))
@@ -98,6 +105,8 @@ class NodesTest(ContainerTest):
         tls = {"ssl": True, "ssl_ca_certs": self.chart.certs / "ca.crt"}
         with connect(host=self.address, username="-shop", password=PASSWORD, **tls) as client:
             self.assertTrue(client.set("key", "value"))
+        login = {"username": "-shop", "password": PASSWORD}
+        self.check_cluster_port(17379, ssl_check_hostname=True, **login, **tls)
         self.assertIn("covey_node_info", self.scrape())
         self.start(self.cluster.backup_settings()).wait()
         [manifest] = self.cluster.claims["covey-backups"].glob("covey/*/manifest.json")
@@ -201,6 +210,7 @@ class NodesTest(ContainerTest):
         with connect(host=self.address, port=6400, db=1) as client:
             client.set("key", "value")
             self.assertGreater(client.ttl("key"), 9000000)
+        self.check_cluster_port(17400)
         with socket.create_connection((self.address, 11211), WAIT_SECONDS) as memcached:
             memcached.sendall(b"get key\r\n")
             self.assertEqual(memcached.recv(100), b"END\r\n")

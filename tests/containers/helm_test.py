@@ -93,6 +93,7 @@ class RenderTest(unittest.TestCase):
             ("tls.enabled", {"access": {"users": [ADMIN]}, "tls": {"enabled": False}}),
             ("tls.http", {"access": {"users": [ADMIN]}, "monitoring": {"enabled": True}}),
             ("different ports", {"redis": {"port": 7201}}),
+            ("different ports", {"settings": {"redis": {"cluster-port": 6379}}}),
             ("manages http.tls", {"settings": {"http": {"tls": True}}}),
             ("manages cluster.join", {"settings": {"cluster": {"join": "a:1"}}}),
         ]
@@ -117,6 +118,28 @@ class RenderTest(unittest.TestCase):
             flags(others, "default"), {"dynamodb.policy=lww", "memcached.policy=linearizable"}
         )
         self.assertIn("dynamodb.ordered=false", flags({"dynamodb": {"ordered": False}}, "default"))
+
+    def test_the_cluster_port_is_published_wherever_the_nodes_open_it(self) -> None:
+        cases: list[tuple[dict[str, Any], list[int]]] = [
+            ({}, [17379]),
+            ({"redis": {"port": 6400}, "settings": {"redis": None}}, [17400]),
+            ({"settings": {"redis": {"cluster-port": 7000}}}, [7000]),
+            ({"settings": {"redis": {"cluster-port": 0}}}, []),
+            ({"redis": {"enabled": False}}, []),
+            # Values of 0.5.0 that leave no room for the port.
+            ({"redis": {"port": 60000}}, []),
+            ({"memcached": {"enabled": True, "port": 17379}}, []),
+            ({"settings": {"redis": {"sentinel-port": 17379}}}, []),
+        ]
+        for values, expected in cases:
+            services = [x["spec"] for x in render(values) if x["kind"] == "Service"]
+            published = [x for service in services for x in service["ports"]]
+            opened = node_container(values)["ports"]
+            for ports, key in (published, "port"), (opened, "containerPort"):
+                found = [x[key] for x in ports if x["name"] == "redis-cluster"]
+                self.assertEqual(found, expected, values)
+        # The image of 0.5.0 would refuse to start.
+        self.assertNotRegex(json.dumps(node_container({})), "(?i)cluster.port")
 
     def test_an_archiver_with_a_service_account_needs_no_access_key(self) -> None:
         text = json.dumps(render({"archiver": ARCHIVER | {"serviceAccount": "with-role"}}))
@@ -170,7 +193,7 @@ class RenderTest(unittest.TestCase):
             self.assertTrue(all(x["from"] for x in rules))
             return [{x["port"] for x in rule["ports"]} for rule in rules]
 
-        self.assertEqual(admitted(EVERYTHING), [{7101}, {7101, 6379, 8000, 11211}, {7201}])
+        self.assertEqual(admitted(EVERYTHING), [{7101}, {7101, 6379, 17379, 8000, 11211}, {7201}])
         self.assertEqual(admitted({"networkPolicy": {"clients": [], "monitors": []}}), [{7101}])
 
     @unittest.skipUnless(shutil.which("promtool"), "promtool is not installed")

@@ -12,7 +12,7 @@ import unittest.mock
 import urllib.request
 
 import yaml
-from load import Load, connect
+from load import Load, check_cluster_client, connect, known_hosts
 from network import GATEWAY, Endpoint, Relay, isolate
 from runtime import Container, ContainerTest, Settings, runtime
 from support import IMAGE, SOURCE, TOOLS, WAIT_SECONDS, run, skips, wait_until
@@ -49,6 +49,8 @@ class ImageTest(ContainerTest):
             pushed = run("redis-cli", "-h", node.address, "-n", "15", "lpush", "jobs", "x")
             self.assertEqual(pushed.strip(), count)
             self.assertEqual(node.execute("covey", "get", "starts").strip(), count)
+            slots = run("redis-cli", "-h", node.address, "-p", "17379", "cluster", "slots")
+            self.assertEqual(slots.split()[:4], ["0", "16383", "127.0.0.1", "17379"])
             status = node.execute("cat", "/proc/1/status")
             self.assertRegex(status, r"(?s)Name:\tcoveyd\n.*Uid:\t65532\t.*CapEff:\t0+\n")
             self.assertFalse(node.succeeds("touch", "/tmp/file"))
@@ -78,6 +80,7 @@ class ComposeTest(ContainerTest):
             service = self.services[name]
             mounts = (x.split(":") for x in service["volumes"])
             settings = Settings(service["hostname"], service["environment"])
+            settings.arguments = service["command"]
             settings.volumes = {path: self.new_volume(volume, path) for volume, path in mounts}
             self.nodes[name] = self.start(settings)
         for name in names:
@@ -100,6 +103,13 @@ class ComposeTest(ContainerTest):
         for cache, tables in zip(ports[11211], ports[8000], strict=True):
             wait_until(lambda: misses(cache), "the cache serves")
             wait_until(lambda: "TableNames" in run(*curl, f"127.0.0.1:{tables}"), "tables serve")
+
+    def check_cluster_clients(self) -> None:
+        masters = ["n1:17379", "n2:17380", "n3:17381"]
+        inside = {name: node.address for name, node in self.nodes.items()}
+        for addresses in inside, dict.fromkeys(inside, "127.0.0.1"):
+            with known_hosts(addresses):
+                check_cluster_client("n2", 17380, masters)
 
     def publish_ports(self) -> dict[int, list[int]]:
         """Returns the host's ports by the containers' port."""
@@ -144,6 +154,7 @@ class ComposeTest(ContainerTest):
         self.up(*self.services)
         apply.wait()
         self.check_other_protocols(ports)
+        self.check_cluster_clients()
         status = json.loads(self.nodes["n1"].execute("covey", "status", "--json"))
         keyspaces = [(x["policy"], str(x["replication"])) for x in status["keyspaces"]]
         self.assertCountEqual(keyspaces, [("linearizable", "3")] * 17 + [("cache", "1")])

@@ -8,11 +8,11 @@ from typing import Any
 
 from api_server import AVAILABLE, ApiServer
 from kubelet import Cluster
-from load import Load
+from load import Load, known_hosts
 from manifests import Kustomization
 from network import isolate
 from runtime import ContainerTest, runtime
-from support import LONG, WAIT_SECONDS, run, skips, wait_until
+from support import LONG, WAIT_SECONDS, skips, wait_until
 
 SCALING_PROGRAM = "/usr/share/covey/scaling/kubernetes.sh"
 
@@ -55,10 +55,7 @@ class KubernetesCase(ContainerTest):
     def start_load(self) -> Load:
         """Clients verify the host name of the Service, as they would inside the cluster."""
         name = f"covey-client.{self.cluster.domain}"
-        hosts = runtime().directory() / "hosts"
-        hosts.write_text(f"127.0.0.1 localhost\n{self.cluster.cluster_ips[name]} {name}\n")
-        run("mount", "--bind", hosts, "/etc/hosts")
-        self.addCleanup(run, "umount", "/etc/hosts")
+        self.enterContext(known_hosts({name: self.cluster.cluster_ips[name]}))
         certs = self.manifests.folder / "certs"
         options = {
             "host": name,

@@ -1,13 +1,16 @@
 """Redis clients that keep writing and remember which writes were acknowledged."""
 
+import contextlib
 import itertools
 import threading
+from collections.abc import Iterator
 from typing import Any
 
 import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
-from support import wait_until
+from runtime import runtime
+from support import run, wait_until
 
 
 def connect(**options: Any) -> Any:
@@ -15,6 +18,34 @@ def connect(**options: Any) -> Any:
     return redis.Redis(
         socket_timeout=10, retry=Retry(NoBackoff(), 0), decode_responses=True, **options
     )
+
+
+@contextlib.contextmanager
+def known_hosts(addresses: dict[str, str]) -> Iterator[None]:
+    """Lets this process resolve the names. Only its own mount namespace sees the file."""
+    hosts = runtime().directory() / "hosts"
+    lines = [f"{address} {name}\n" for name, address in addresses.items()]
+    hosts.write_text("".join(["127.0.0.1 localhost\n", *lines]))
+    run("mount", "--bind", hosts, "/etc/hosts")
+    try:
+        yield
+    finally:
+        run("umount", "/etc/hosts")
+
+
+def check_cluster_client(host: str, port: int, masters: list[str], **options: Any) -> None:
+    """Starts at one address, and must reach `masters`, which together have each key once."""
+
+    def sees_cluster() -> bool:
+        with contextlib.suppress(redis.RedisError, redis.exceptions.RedisClusterException):
+            with redis.RedisCluster(host, port, **options) as client:
+                nodes = client.get_primaries()
+                client.set("from-cluster-client", "1")
+                keys = [key for x in nodes for key in x.redis_connection.keys("from-cluster-*")]
+                return sorted(x.name for x in nodes) == masters and len(keys) == 1
+        return False
+
+    wait_until(sees_cluster, f"a cluster client sees the masters {masters}")
 
 
 class Writer(threading.Thread):

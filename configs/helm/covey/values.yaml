@@ -49,12 +49,14 @@ settings:
     # Raise it with the CPU request. Without a CPU limit, covey's default is half of the machine's cores.
     workers: 2
   redis:
-    # Clients see a standalone server behind the Service.
+    # Clients of `redis.port` see a standalone server behind the Service.
     cluster: false
 
 # The keyspaces in `settings.redis.databases` are linearizable by default.
 redis:
   enabled: true
+  # For standalone clients. Redis Cluster clients use this port plus 11000, which is 17379.
+  # `settings.redis.cluster-port` chooses another port, or none with 0. Version 0.5.0 refuses that setting.
   port: 6379
 
 # To enable one of the next two ports on a running cluster, add its keyspace with `description` or
@@ -178,7 +180,7 @@ dashboard:
 # Limits who can connect to the nodes. Each list holds NetworkPolicy peers; an empty one admits nobody.
 networkPolicy:
   enabled: true
-  # For the native, Redis, Memcached and DynamoDB ports. By default, the pods of this namespace.
+  # For the native, Redis, Redis Cluster, Memcached and DynamoDB ports. By default, the pods of this namespace.
   clients:
     - podSelector: {}
   # For the HTTP port.

@@ -22,6 +22,7 @@ from tests.harness.programs import BIN, COVEY, COVEYD, ROOT, UNAVAILABLE, run_pr
 
 DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203", "8000", "8001", "8002"
 MAKE_PORTS = "7111", "7112", "7113", "7379", "7380", "7381", "11311", "11312", "11313"
+MAKE_CLUSTER_PORTS = "18379", "18380", "18381"
 # Far above the usual 20 s of the tutorial, so that a slow machine does not fail the test.
 SESSION_SECONDS = 300
 # It needs packages from npm, so it has a test of its own.
@@ -61,7 +62,8 @@ class Checkout:
 
     def __init__(self):
         self.home = Path(tempfile.mkdtemp(prefix="covey-manual-"))
-        self.ports = {port: str(PORT_POOL.take()) for port in DOCUMENTED_PORTS + MAKE_PORTS}
+        ports = DOCUMENTED_PORTS + MAKE_PORTS + MAKE_CLUSTER_PORTS
+        self.ports = {port: str(PORT_POOL.take()) for port in ports}
         self.environment = {
             name: value
             for name, value in os.environ.items()

@@ -12,6 +12,30 @@
 {{ $name }}: {{ int $protocol.port }}
 {{- end }}
 {{- end }}
+{{- with include "covey.redisClusterPort" . | int }}
+redis-cluster: {{ . }}
+{{- end }}
+{{- end }}
+
+{{/*
+The port for Redis Cluster clients, or 0. This repeats coveyd's default instead of passing a setting,
+because version 0.5.0 refuses that setting, and its image must still start after a rollback.
+*/}}
+{{- define "covey.redisClusterPort" -}}
+{{- $settings := .Values.settings.redis | default dict }}
+{{- $port := add .Values.redis.port 11000 }}
+{{- $taken := list (get $settings "sentinel-port" | int64) }}
+{{- range pick .Values "memcached" "dynamodb" }}
+{{- if .enabled }}
+{{- $taken = append $taken (int64 .port) }}
+{{- end }}
+{{- end }}
+{{- if hasKey $settings "cluster-port" }}
+{{- $port = get $settings "cluster-port" | int64 }}
+{{- else if or (gt $port 65535) (has $port $taken) }}
+{{- $port = 0 }}
+{{- end }}
+{{- .Values.redis.enabled | ternary $port 0 }}
 {{- end }}
 
 {{- define "covey.nodeSecret" -}}

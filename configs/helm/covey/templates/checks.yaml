@@ -4,7 +4,7 @@
 {{- end }}
 {{- $ports := concat (list 7101.0 7201.0) (include "covey.protocolPorts" . | fromYaml | values) }}
 {{- if ne (len $ports) (len (uniq $ports)) }}
-{{- fail "give redis, memcached and dynamodb different ports, other than 7101 and 7201" }}
+{{- fail "give redis, memcached, dynamodb and settings.redis.cluster-port different ports, other than 7101 and 7201" }}
 {{- end }}
 {{- if and (or .Values.tls.http .Values.access.users) (not .Values.tls.enabled) }}
 {{- fail "tls.http and access.users need TLS: set tls.enabled" }}
