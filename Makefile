@@ -373,6 +373,10 @@ redis-servers: ## Install Redis 8 and Valkey 9 for the import tests in build/red
 	  micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-servers/$${server%%-*}" \
 	    --override-channels --channel conda-forge $$server || exit 1; done
 
+.PHONY: redis-py
+redis-py: ## Install a current redis-py for the library tests in build/redis-py (needs micromamba)
+	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-py" --override-channels --channel conda-forge redis-py=7.4
+
 .PHONY: backup-tools
 backup-tools: ## Install MinIO and OpenTofu for the backup tests in build/backup-tools (needs micromamba)
 	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/backup-tools" --override-channels --channel conda-forge \

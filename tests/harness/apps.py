@@ -10,6 +10,10 @@ A writer takes KEY MODE PORT..., where MODE is proxy, sentinel or cluster. It ap
 the list KEY for ever, and prints "acknowledged N", "error reply: ..." or "no reply: ..." for each.
 It has its library's default options, unless MODE ends in "+timeouts".
 Sidekiq and BullMQ enqueue them in the queue KEY instead, and their `consume` runs those jobs.
+
+`rounds` ends with MODE PORT..., where MODE is standalone or cluster. It repeats its checks for ever
+with the same clients, and prints "acknowledged N" for each round that passes. It exits if one of
+the first three rounds fails, so cause a fault only after `wait_for_rounds`.
 """
 
 import contextlib
@@ -22,12 +26,15 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Sequence
 from pathlib import Path
 
-from tests.harness.programs import BIN, ROOT
+from tests.harness.programs import BIN, ROOT, wait_until
 
 SOURCES = ROOT / "tests/apps"
 INSTALL_SECONDS = 300
+# `make redis-py` installs this interpreter, with a newer redis-py than Debian has.
+REDIS_PY = ROOT / "build/redis-py/bin/python"
 # Debian's interpreters, which find Debian's packages.
 INTERPRETERS = {
     ".php": ["/usr/bin/php"],
@@ -127,6 +134,21 @@ class App:
 
 def jobs_of(apps: list[App]) -> set[int]:
     return set().union(*(app.jobs() for app in apps))
+
+
+def wait_for_rounds(apps: Sequence[App], seconds: float) -> None:
+    """Waits until each application has passed three rounds in a row that begin after this call."""
+    firsts = [max(app.jobs(), default=-1) + 2 for app in apps]
+    for app, first in zip(apps, firsts):
+
+        def has_passed() -> bool:
+            passed = app.jobs()
+            return any({n + 1, n + 2} <= passed for n in passed if n >= first)
+
+        try:
+            wait_until(has_passed, seconds, "three rounds pass")
+        except AssertionError:
+            raise app.failure("did not pass three rounds in a row") from None
 
 
 def start_producers(

@@ -44,8 +44,8 @@ def running_haproxy(settings: dict[str, str]) -> Iterator[None]:
 class FailoverCluster(Cluster):
     """One linearizable database. Clients can still reach a node that is cut off."""
 
-    def __init__(self) -> None:
-        super().__init__(3, {"default": {"policy": "linearizable"}})
+    def __init__(self, **keyspace: object) -> None:
+        super().__init__(3, {"default": {"policy": "linearizable", **keyspace}})
         self.ports = with_redis(self)
         self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
         for node in self:
@@ -92,10 +92,10 @@ class FailoverCluster(Cluster):
         }[kind]
 
     @contextlib.contextmanager
-    def proxy(self, nodes: list[Any]) -> Iterator[int]:
-        """Runs configs/haproxy.cfg, which prefers the first node, and yields its port."""
+    def proxy(self, nodes: list[Any], balance: str = "first") -> Iterator[int]:
+        """Runs configs/haproxy.cfg, which by default prefers the first node. Yields its port."""
         port = PORT_POOL.take()
-        settings = {"COVEY_PROXY_ADDRESS": f"127.0.0.1:{port}"}
+        settings = {"COVEY_PROXY_ADDRESS": f"127.0.0.1:{port}", "COVEY_REDIS_BALANCE": balance}
         for i, node in enumerate(nodes, 1):
             settings[f"COVEY_REDIS_{i}"] = f"127.0.0.1:{self.ports[node.name]}"
             settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
