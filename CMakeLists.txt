@@ -281,7 +281,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)
-  list(FILTER sources EXCLUDE REGEX "/actors/(dynamodb|node/clients|ports|redis|redis/lua)/[^/]*$")
+  list(FILTER sources EXCLUDE REGEX "/actors/(dynamodb|node/clients|ports|redis(/[a-z]+)?)/[^/]*$")
   covey_plantable_library(actors ${sources}
                           LINKS covey_ports covey_storage spdlog::spdlog ${ZSTD})
   target_link_libraries(covey_actors_planted INTERFACE covey_core_planted)
