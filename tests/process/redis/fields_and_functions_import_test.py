@@ -52,6 +52,7 @@ def edit_fields(server: Any, seed: int) -> None:
 
 class ValkeyTest(PartitionedCase):
     program = VALKEY
+    keyspaces = PartitionedCase.keyspaces | {"db1": {"policy": "linearizable"}}
 
     def start(self, *options: str) -> Any:
         if not os.path.exists(self.program):

@@ -84,7 +84,7 @@ class LongKeysTest(RedisCase):
         (home / "lines").write_bytes(covey("export"))
         for load in (
             (),
-            ("restore", home / "backup", "--keyspace", "default", "--continue", "--revive"),
+            ("restore", home / "backup", "--keyspace", "default", "--continue"),
             ("import", home / "dump.rdb"),
             ("import", home / "lines"),
         ):

@@ -61,7 +61,7 @@ class EvictionTest(RedisCase):
         wait_until(lambda: client.dbsize() in range(900, 1100), WAIT_SECONDS, "it is full again")
 
     def test_uneven_partitions_share_the_quota(self) -> None:
-        options = {"partitions": 4, "max-mb": 4}
+        options = {"partitions": 4, "max-mb": 4, "transactions": True}
         _, ports = self.start_redis(3, keyspace("volatile-lru", **options))
         client = self.client_of(ports["n1"])
 
