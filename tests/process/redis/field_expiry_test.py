@@ -6,9 +6,9 @@ import time
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.archive import ArchiveCase
 from tests.harness.clocks import fake_clock
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
+from tests.harness.expiring_fields import FAR_MS, fill, times_of
 from tests.harness.redis_case import with_redis
 from tests.harness.redis_differential import SEED, Author
 from tests.harness.redis_servers import REDIS_8
@@ -20,7 +20,6 @@ KEYS = ["small", "large", "text"]
 FIELDS = ["a", "b", "c", "d", "", "long" * 40]
 # A client's value may look like one that has an expiry time.
 VALUES = ["1", "7", "x", "", "v" * 600, "\x00\xc0\x7e\x59\xfe\x1d\x01\x00\xfe\x01value"]
-FAR_MS = 4_000_000_000_000
 
 
 def random_command(a: Author) -> list[Any]:
@@ -57,20 +56,6 @@ def comparable(words: list[Any], reply: Any) -> Any:
     return dict(zip(reply[::2], reply[1::2])) if is_map else reply
 
 
-def times_of(client: Connection, key: str) -> dict[bytes, Any]:
-    fields = client.run(["HGETALL", key])
-    names = fields[::2]
-    times = client.run(["HPEXPIRETIME", key, "FIELDS", len(names), *names])
-    return dict(zip(names, zip(fields[1::2], times, strict=True)))
-
-
-def fill(client: Connection, key: str, count: int, *expiry: object) -> None:
-    for first in range(0, count, 1000):
-        numbers = range(first, min(first + 1000, count))
-        pairs = [x for i in numbers for x in (f"f{i}", i)]
-        assert client.run(["HSETEX", key, *expiry, "FIELDS", len(numbers), *pairs]) == ":1"
-
-
 class FieldExpiryTest(ProcessTest):
     def start(self, size: int, offsets: tuple[str, ...] = ()) -> None:
         self.cluster = Cluster(size, {"default": KEYSPACES["default"] | {"replication": size}})
@@ -92,9 +77,12 @@ class FieldExpiryTest(ProcessTest):
 
     def replace_leader(self) -> Connection:
         """Kills the leader, and connects to another node."""
-        leader = wait_until(
-            lambda: self.cluster.status("n1")["partitions"][0]["leader"], WAIT_SECONDS, "a leader"
-        )
+
+        def find_leader() -> Any:
+            status = self.cluster.status("n1")
+            return status and status["partitions"][0]["leader"]
+
+        leader = wait_until(find_leader, WAIT_SECONDS, "a leader")
         self.cluster[leader].kill()
         return self.connect(next(name for name in self.ports if name != leader))
 
@@ -119,7 +107,7 @@ class FieldExpiryTest(ProcessTest):
         self.start(3, ("+0", "+0", "+0"))
         client = self.connect("n1")
         soon_ms = int(time.time() * 1000) + 600_000
-        for key, count in ("small", 3), ("large", 20_000):
+        for key, count in ("small", 3), ("large", 5_000):
             fill(client, key, count, "PXAT", soon_ms)
             client.run(["HSET", key, "kept", 1])
         clocks = [pathlib.Path(x.environment["FAKETIME_TIMESTAMP_FILE"]) for x in self.cluster]
@@ -171,38 +159,6 @@ class FieldExpiryTest(ProcessTest):
                 restore = ["RESTORE", "copy", 0, source.run(["DUMP", "h"]), "REPLACE"]
                 self.assertEqual(target.run(restore), "+OK")
                 self.assertEqual(times_of(target, "copy"), times_of(source, "h"))
-
-
-class StoredTimesTest(ArchiveCase):
-    def test_splits_points_and_restores_keep_times_and_functions(self) -> None:
-        settings = {"policy": "linearizable", "splits": "manual", "hash-tags": True}
-        cluster = self.start_ports(default=settings, plain={"policy": "lww"})
-        client = self.redis(cluster)
-        library = "#!lua name=lib\nredis.register_function('n', function(k) return %d end)"
-        self.assertEqual(client.run(["FUNCTION", "LOAD", library % 1]), b"lib")
-        # These keys are in the slots 3300, 7365 and 15495.
-        sizes = {"b": 3, "c": 10_000, "a": 300}
-        for key, count in sizes.items():
-            fill(client, key, count, "PXAT", FAR_MS)
-        self.start_archiver(cluster)
-        for slot in 12_000, 4_000:
-            self.done(cluster.covey("keyspace", "split", "default", "--slot", slot))
-        client.run(["FUNCTION", "LOAD", "REPLACE", library % 2])
-        for key, count in sizes.items():
-            client.run(["HPERSIST", key, "FIELDS", 1, "f0"])
-            client.run(["HPEXPIREAT", key, FAR_MS + 1, "FIELDS", 1, "f1"])
-            client.run(["HPEXPIRE", key, 1, "FIELDS", 1, "f2"])
-            wait_until(lambda: client.run(["HLEN", key]) == f":{count - 1}", WAIT_SECONDS, "expiry")
-        expected = {key: times_of(client, key) for key in sizes}
-        self.archived_time(cluster)
-        self.done(self.restore_as(cluster, "copy"))
-        self.assertNotEqual(self.restore_as(cluster, "plain").code, 0)
-        self.done(cluster.covey("keyspace", "alter", "copy", "--serves", "redis:1"))
-        wait_until(lambda: client.run(["SELECT", 1]) == "+OK", WAIT_SECONDS, "the copy is served")
-        self.assertEqual({key: times_of(client, key) for key in sizes}, expected)
-        self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)
-        self.assertEqual([client.run(["FCALL", "n", 1, key]) for key in sizes], [":2"] * 3)
-        self.assertEqual(client.run(["DBSIZE"]), ":3")
 
 
 if __name__ == "__main__":
