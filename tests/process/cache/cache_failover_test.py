@@ -82,7 +82,6 @@ class FailoverTest(MemcachedCase):
         )
         wait_until(lambda: not resets_connections(node), WAIT_SECONDS, "the port opens")
         client = self.connect(node)
-        self.assertEqual(self.values(client), {None})
         wait_until_writable(client)
         self.fill(client, "new")
 

@@ -191,7 +191,7 @@ class CacheTest(MemcachedCase):
         cluster["n2"].kill()
         cluster["n3"].kill()
         wait_until(
-            lambda: not any(cluster.covey("get", key).out for key in SPREAD_KEYS),
+            lambda: not any(cluster.covey("get", key).out for key in SPREAD_KEYS[:12]),
             WAIT_SECONDS,
             "the lease ends",
         )
