@@ -187,6 +187,7 @@ key_reader::measure(const key_list& keys) {
   for (size_t i = 0; i < found.size(); i += 2) {
     auto& x = result.emplace_back();
     x = {found[i].is_error() ? "" : found[i].text, size_in(found[i + 1])};
+    x.has_batch_reads = link_.status().has_exact_expiry;
     auto length = core::migration::length_command(x.type, keys[i / 2]);
     // Most keys are small strings, and their length does not matter.
     if (length.empty() || (x.type == "string" && x.bytes != 0 && !x.is_large()))

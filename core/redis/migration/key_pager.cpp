@@ -70,13 +70,16 @@ public:
   struct verbs {
     const char* scan;
     const char* write;
+    /// Of one element, and of several.
     const char* check;
+    const char* batch_check;
   };
 
   cursor_pager(std::string key, const key_measure& size, std::string copy,
                verbs names)
     : key_(std::move(key)), copy_(std::move(copy)), type_(size.type),
-      names_(names), size_(size), has_field_expiry_(type_ == "hash") {}
+      names_(names), size_(size), has_batch_reads_(size.has_batch_reads),
+      has_field_expiry_(type_ == "hash") {}
 
   std::vector<command> request() const override {
     if (!fields_.empty())
@@ -103,7 +106,10 @@ public:
     command write{names_.write, copy_};
     size_t step = type_ == "set" ? 1 : 2;
     for (size_t i = 0; i + step <= items.size(); i += step) {
-      result.checks.push_back({names_.check, key_, items[i].text});
+      if (result.checks.empty() || !has_batch_reads_)
+        result.checks.push_back(
+          {has_batch_reads_ ? names_.batch_check : names_.check, key_});
+      result.checks.back().push_back(items[i].text);
       if (has_field_expiry_)
         fields_.push_back(items[i].text);
       if (type_ == "zset")
@@ -149,6 +155,7 @@ private:
   page_size size_;
   std::string cursor_ = "0";
   bool is_done_ = false;
+  bool has_batch_reads_;
   bool has_field_expiry_;
   /// Of the last page, until their expiry times have been read.
   std::vector<std::string> fields_;
@@ -158,6 +165,15 @@ bool same_reply(const reply& x, const reply& y) {
   return x.what == y.what && x.number == y.number && x.text == y.text
          && std::equal(x.items.begin(), x.items.end(), y.items.begin(),
                        y.items.end(), same_reply);
+}
+
+/// Versions of Redis differ in how many digits they print.
+bool same_scores(const reply& x, const reply& y) {
+  return x.what == y.what
+         && std::strtod(x.text.c_str(), nullptr)
+              == std::strtod(y.text.c_str(), nullptr)
+         && std::equal(x.items.begin(), x.items.end(), y.items.begin(),
+                       y.items.end(), same_scores);
 }
 
 bool same_field_expiry(const reply& source, const reply& copy) {
@@ -197,9 +213,9 @@ std::unique_ptr<key_pager> make_key_pager(const std::string& key,
                                           const key_measure& size,
                                           const std::string& copy) {
   static const std::map<std::string_view, cursor_pager::verbs> scanned{
-    {"hash", {"HSCAN", "HSET", "HGET"}},
-    {"set", {"SSCAN", "SADD", "SISMEMBER"}},
-    {"zset", {"ZSCAN", "ZADD", "ZSCORE"}}};
+    {"hash", {"HSCAN", "HSET", "HGET", "HMGET"}},
+    {"set", {"SSCAN", "SADD", "SISMEMBER", "SMISMEMBER"}},
+    {"zset", {"ZSCAN", "ZADD", "ZSCORE", "ZMSCORE"}}};
   if (auto i = scanned.find(size.type); i != scanned.end())
     return std::make_unique<cursor_pager>(key, size, copy, i->second);
   if (size.type == "string" || size.type == "list")
@@ -210,13 +226,11 @@ std::unique_ptr<key_pager> make_key_pager(const std::string& key,
 bool same_replies(const command& check, const reply& source,
                   const reply& copy) {
   const auto& name = check.front();
-  if (name == "ZSCORE" && source.what == reply::kind::bulk
-      && copy.what == reply::kind::bulk)
-    return std::strtod(source.text.c_str(), nullptr)
-           == std::strtod(copy.text.c_str(), nullptr);
   // A key that was deleted or replaced meanwhile gives an error on both sides.
   if (source.is_error() || copy.is_error())
     return source.is_error() && copy.is_error();
+  if (name == "ZSCORE" || name == "ZMSCORE")
+    return same_scores(source, copy);
   if (name == "HPEXPIRETIME")
     return std::equal(source.items.begin(), source.items.end(),
                       copy.items.begin(), copy.items.end(), same_field_expiry);

@@ -18,6 +18,8 @@ struct key_measure {
   uint64_t bytes = 0;
   /// Elements, or the bytes of a string.
   uint64_t length = 0;
+  /// The source has ZMSCORE and SMISMEMBER.
+  bool has_batch_reads = false;
 
   /// `bytes`, or a guess.
   uint64_t estimate() const;
