@@ -3,6 +3,7 @@
 import itertools
 import sys
 import time
+import traceback
 from collections.abc import Callable
 from typing import Any
 
@@ -28,6 +29,7 @@ class Application:
     def __init__(self, mode: str, ports: list[int]) -> None:
         self.is_cluster = mode == "cluster"
         self.ports = ports
+        self.everywhere = {"target_nodes": "primaries"} if self.is_cluster else {}
         self.deadline = 0.0
         self.client = self.connect()
         # Loaded once, so that it must survive the failure.
@@ -58,7 +60,7 @@ class Application:
         expect(self.client.hsetex("session", "token", "x", ex=1000), 1)
         assert self.client.httl("session", "token")[0] > 0
         expect(self.client.hgetdel("session", "token"), ["x"])
-        expect(sum(x.dbsize() for x in self.masters()), len(KEYS))
+        expect(self.client.dbsize(**self.everywhere), len(KEYS))
         expect(sorted(self.client.scan_iter()), sorted(KEYS))
 
     def check_functions(self, number: int) -> None:
@@ -72,7 +74,7 @@ class Application:
         heard: list[str] = []
 
         def subscribers() -> int:
-            return int(dict(self.client.pubsub_numsub(EXPIRED, **everywhere))[EXPIRED])
+            return int(dict(self.client.pubsub_numsub(EXPIRED, **self.everywhere))[EXPIRED])
 
         def hears(count: int) -> bool:
             for listener in listeners:
@@ -80,7 +82,6 @@ class Application:
                     heard.append(message["data"])
             return len(heard) >= count
 
-        everywhere = {"target_nodes": "primaries"} if self.is_cluster else {}
         try:
             for listener in listeners:
                 listener.subscribe(f"news{number}", EXPIRED)
@@ -110,7 +111,7 @@ def rounds(mode: str, *ports: str) -> None:
         except (AssertionError, redis.RedisError, redis.exceptions.RedisClusterException) as error:
             if is_strict:
                 raise
-            print(f"round {number} failed: {error!r}", flush=True)
+            print(f"round {number} failed:", traceback.format_exc(), flush=True)
         time.sleep(0.2)
 
 
