@@ -1,7 +1,7 @@
 // Valkey GLIDE: counts, scans, messages, scripts, functions and expiring fields.
 import assert from "node:assert/strict";
 
-import { ClusterScanCursor, GlideClient, GlideClusterClient, Script, TimeUnit } from "@valkey/valkey-glide";
+import { ClusterScanCursor, GlideClient, GlideClusterClient, Script, TimeoutError, TimeUnit } from "@valkey/valkey-glide";
 
 import { each, range } from "./promises.js";
 import { repeat } from "./rounds.js";
@@ -11,6 +11,17 @@ const LIBRARY = `#!lua name=counters
 redis.register_function('add', function(keys, args) return redis.call('INCRBY', keys[1], args[1]) end)
 redis.register_function{function_name = 'read', flags = {'no-writes'},
   callback = function(keys) return redis.call('GET', keys[1]) end}`;
+
+/** A busy machine can exceed GLIDE's default timeout of 250 ms. */
+async function retryTimeouts(action) {
+  for (;;) {
+    try {
+      return await action();
+    } catch (error) {
+      if (!(error instanceof TimeoutError)) throw error;
+    }
+  }
+}
 
 async function scan(client) {
   const isCluster = client instanceof GlideClusterClient;
@@ -27,15 +38,14 @@ async function scan(client) {
 export async function rounds(mode, ...ports) {
   const isCluster = mode === "cluster";
   const addresses = ports.map((port) => ({ host: "127.0.0.1", port: Number(port) }));
-  const [client, ...listeners] = await each(3, () =>
-    (isCluster ? GlideClusterClient : GlideClient).createClient({ addresses }),
-  );
+  const kind = isCluster ? GlideClusterClient : GlideClient;
+  const [client, ...listeners] = await each(3, () => kind.createClient({ addresses }));
   for (const listener of listeners) {
-    await listener.subscribe(["news"], 0);
-    if (isCluster) await listener.ssubscribe(["orders"], 0);
+    await retryTimeouts(() => listener.subscribe(["news"], 0));
+    if (isCluster) await retryTimeouts(() => listener.ssubscribe(["orders"], 0));
   }
   // Loaded once, so that it must survive the failure.
-  assert.equal(await client.functionLoad(LIBRARY), "counters");
+  assert.equal(await retryTimeouts(() => client.functionLoad(LIBRARY, { replace: true })), "counters");
   const script = new Script("return redis.call('GET', KEYS[1])");
 
   async function checkKeys(n) {
@@ -54,9 +64,9 @@ export async function rounds(mode, ...ports) {
       assert.equal(await listeners[0].fcallReadonly("read", [key], []), `${n + 2}`);
       assert.equal(await client.invokeScript(script, { keys: [key] }), `${n + 2}`);
     }
-    assert.deepEqual((await client.functionList()).map((x) => x.library_name), ["counters"]);
     await client.functionLoad(LIBRARY.replace(/counters|add|read/g, "spare_$&"), { replace: true });
     assert.equal(await client.functionDelete("spare_counters"), "OK");
+    assert.deepEqual((await client.functionList()).map((x) => x.library_name), ["counters"]);
   }
 
   async function checkMessages(n, until, channel, isSharded) {
@@ -73,7 +83,6 @@ export async function rounds(mode, ...ports) {
   }
 
   await repeat(async (n, until) => {
-    await client.functionDelete("spare_counters").catch(() => {});
     await checkKeys(n);
     await checkFunctions(n);
     await checkMessages(n, until, "news", false);

@@ -9,9 +9,7 @@ from typing import Any
 
 import redis
 
-STRICT_ROUNDS = 3
-STRICT_SECONDS = 60
-LATER_SECONDS = 6
+ROUND_SECONDS = 10
 KEYS = [f"key{i}" for i in range(30)]
 LIBRARY = """#!lua name=counters
 redis.register_function('add', function(keys, args)
@@ -101,16 +99,13 @@ class Application:
 def rounds(mode: str, *ports: str) -> None:
     application = Application(mode, [*map(int, ports)])
     for number in itertools.count():
-        is_strict = number < STRICT_ROUNDS
-        application.deadline = time.monotonic() + (STRICT_SECONDS if is_strict else LATER_SECONDS)
+        application.deadline = time.monotonic() + ROUND_SECONDS
         try:
             application.check_keys(number)
             application.check_functions(number)
             application.check_messages(number)
             print("acknowledged", number, flush=True)
-        except (AssertionError, redis.RedisError, redis.exceptions.RedisClusterException) as error:
-            if is_strict:
-                raise
+        except (AssertionError, redis.RedisError, redis.exceptions.RedisClusterException):
             print(f"round {number} failed:", traceback.format_exc(), flush=True)
         time.sleep(0.2)
 

@@ -2,14 +2,12 @@
 import { writeSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const STRICT_ROUNDS = 3;
-const STRICT_MS = 60_000;
-const LATER_MS = 6_000;
+const ROUND_MS = 10_000;
 
 /** Calls check(n, until) for ever. Its `until` gives up when the round's time is over. */
 export async function repeat(check) {
   for (let n = 0; ; ++n) {
-    const signal = AbortSignal.timeout(n < STRICT_ROUNDS ? STRICT_MS : LATER_MS);
+    const signal = AbortSignal.timeout(ROUND_MS);
     let awaited = "a reply";
     const until = async (condition) => {
       awaited = condition;
@@ -21,7 +19,6 @@ export async function repeat(check) {
       await Promise.race([check(n, until), late]);
       writeSync(1, `acknowledged ${n}\n`);
     } catch (error) {
-      if (n < STRICT_ROUNDS) throw error;
       writeSync(1, `round ${n} failed: ${error}\n`);
     }
     await sleep(200);

@@ -12,8 +12,8 @@ It has its library's default options, unless MODE ends in "+timeouts".
 Sidekiq and BullMQ enqueue them in the queue KEY instead, and their `consume` runs those jobs.
 
 `rounds` ends with MODE PORT..., where MODE is standalone or cluster. It repeats its checks for ever
-with the same clients, and prints "acknowledged N" for each round that passes. It exits if one of
-the first three rounds fails, so cause a fault only after `wait_for_rounds`.
+with the same clients, and prints "acknowledged N" for each round that passes. A round may fail
+while a leader changes.
 """
 
 import contextlib

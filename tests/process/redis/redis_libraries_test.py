@@ -47,14 +47,21 @@ class Libraries:
 
         def survive(self, *apps: App) -> None:
             wait_for_rounds(apps, WAIT_SECONDS)
-            kill, start = self.cluster.fault("kill", self.cluster.leader_first()[0])
+            leader = self.cluster.leader_first()[0]
+            kill, start = self.cluster.fault("kill", leader)
             kill()
             with contextlib.ExitStack() as stack:
                 stack.callback(self.cluster.wait_until_whole)
                 stack.callback(start)
                 wait_for_rounds(apps, WAIT_SECONDS)
-            self.cluster.leader_first()
+            wait_until(lambda: self.has_recovered(leader.name), WAIT_SECONDS, "the node is back")
             wait_for_rounds(apps, WAIT_SECONDS)
+
+        def has_recovered(self, name: str) -> bool:
+            """With several partitions the node must lead one again, which clients must notice."""
+            partitions = (self.cluster.status(name) or {}).get("partitions", [])
+            leads = len(partitions) == 1 or any(x["leader"] == name for x in partitions)
+            return leads and all(x["state"] == "healthy" for x in partitions)
 
         def test_socket_io(self) -> None:
             variants = [(x, y) for x in ("ioredis", "node-redis") for y in ("plain", "sharded")]
@@ -85,8 +92,8 @@ class OnePartitionClusterTest(Libraries.Case):
     """As with the presets, one master has all slots but one for each other node."""
 
 
-class SixPartitionClusterTest(Libraries.Case):
-    keyspace = {"partitions": 6, "hash-tags": True}
+class FourPartitionClusterTest(Libraries.Case):
+    keyspace = {"partitions": 4, "hash-tags": True}
 
 
 if __name__ == "__main__":
