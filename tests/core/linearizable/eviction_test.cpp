@@ -288,6 +288,7 @@ CAF_TEST(a growing partition takes no idle key from a small one) {
   shared_quota x{eviction_policy::volatile_lru};
   x.split_in_four();
   x.cache(x.tags[1], 100);
+  auto small_bytes = data_bytes(x.owner_of(x.tags[1]));
   x.wait(70);
   for (int i = 0; i < 20; ++i) {
     CAF_CHECK_EQUAL(x.cache(x.tags[0], 100), 0);
@@ -295,7 +296,7 @@ CAF_TEST(a growing partition takes no idle key from a small one) {
   }
   x.wait(3);
   CAF_CHECK(x.is_at_quota());
-  CAF_CHECK_EQUAL(x.owner_of(x.tags[1]).call({"dbsize"}).number, 100);
+  CAF_CHECK_EQUAL(data_bytes(x.owner_of(x.tags[1])), small_bytes);
 }
 
 CAF_TEST(a large key in use survives splits and writes to all partitions) {
@@ -326,10 +327,13 @@ CAF_TEST(a queue displaces cached keys but no locks and is then refused) {
   x.cache(x.tags[2], 400);
   x.wait(70);
   int pushed = 0;
-  while (pushed < 2000 && x.write({"rpush", "{b}", x.value}))
-    if (++pushed % 20 == 0)
-      x.report();
-  x.wait(5);
+  // The others end a little below their reserve, which makes room once more.
+  for (int round = 0; round < 3; ++round) {
+    while (pushed < 2000 && x.write({"rpush", "{b}", x.value}))
+      if (++pushed % 20 == 0)
+        x.report();
+    x.wait(5);
+  }
   CAF_CHECK(pushed > 950 && pushed < 1100);
   CAF_CHECK(x.has("{a}lock"));
   // Time does not make room.
@@ -366,7 +370,8 @@ CAF_TEST(the sizes from before a flush or a merge evict nothing) {
     x.cache(tag, 240);
   x.wait(30);
   for (const auto* tag : x.tags)
-    x.owner_of(tag).call({"flushdb"});
+    x.run_on(partition_with_key(x.ks(), tag),
+             command_list{command_mode::atomic, {}, {{"flushdb"}}});
   x.cache(x.tags[0], 700);
   x.cache(x.tags[1], 20);
   x.wait(5);
