@@ -8,6 +8,12 @@
 
 namespace covey::redis {
 
+namespace {
+
+constexpr uint64_t survey_timeout_us = 1'000'000;
+
+} // namespace
+
 void cluster_surveys::report(const std::vector<std::string>& line,
                              const std::string& keyspace, reply_to done) {
   auto survey = std::make_shared<const core::subscription_survey>(line);
@@ -44,7 +50,9 @@ void cluster_surveys::run(const std::vector<std::string>& line,
 
 void cluster_surveys::ask_peers(const std::vector<std::string>& line,
                                 const std::string& keyspace, reply_to add,
-                                std::function<void()> done, bool awaits_all) {
+                                std::function<void()> done,
+                                uint64_t wait_for_all_us) {
+  auto timeout_us = wait_for_all_us != 0 ? wait_for_all_us : survey_timeout_us;
   open_survey x{
     {}, host_.now_us() + timeout_us, std::move(add), std::move(done)};
   auto query = core::encode(line);
@@ -54,7 +62,8 @@ void cluster_surveys::ask_peers(const std::vector<std::string>& line,
     for (auto peer : bus_.peers())
       if (bus_.send(peer, {core::bus_kind::query, id, keyspace, query}))
         x.awaited.insert(peer);
-  for (core::member_index m = 0; awaits_all && m < host_.view().members(); ++m)
+  for (core::member_index m = 0;
+       wait_for_all_us != 0 && m < host_.view().members(); ++m)
     if (m != host_.self()
         && host_.view().at(m).state != core::member_state::removed
         && (!host_.is_up(m) || host_.redis_port(m) != 0))
@@ -129,17 +138,17 @@ void find_at_peers(redis_host& host, std::vector<std::string> line,
 }
 
 void tell_peers(redis_host& host, std::vector<std::string> line,
-                bool awaits_all, std::function<void()> done) {
+                uint64_t wait_for_all_us, std::function<void()> done) {
   host.workers().call<bool>(
     port_workers::first,
-    [line = std::move(line), awaits_all](redis_host& first,
-                                         const result_to<bool>& respond) {
+    [line = std::move(line), wait_for_all_us](redis_host& first,
+                                              const result_to<bool>& respond) {
       first.pubsub().surveys().ask_peers(
         line, {}, [](const core::reply&) {},
         [respond] {
           respond(true);
         },
-        awaits_all);
+        wait_for_all_us);
     },
     [done = std::move(done)](bool) {
       done();

@@ -14,8 +14,6 @@ class cluster_surveys {
 public:
   using peer_id = core::message_bus::peer_id;
 
-  static constexpr uint64_t timeout_us = 1'000'000;
-
   cluster_surveys(redis_host& host, core::message_bus& bus)
     : host_(host), bus_(bus) {}
 
@@ -24,11 +22,11 @@ public:
   void run(const std::vector<std::string>& line, const std::string& keyspace,
            bool asks_peers, reply_to done);
   /// Passes each peer's reply for `line` to `add`. Calls `done` after the last
-  /// one, or after `timeout_us`. With `awaits_all`, a member that is not
-  /// connected counts as a peer that does not reply.
+  /// one, or after a second. With `wait_for_all_us`, that is the timeout, and a
+  /// member that is not connected counts as a peer that does not reply.
   void ask_peers(const std::vector<std::string>& line,
                  const std::string& keyspace, reply_to add,
-                 std::function<void()> done, bool awaits_all = false);
+                 std::function<void()> done, uint64_t wait_for_all_us = 0);
   void handle_query(peer_id from, const core::bus_record& x);
   void handle_response(peer_id from, const core::bus_record& x);
   /// Whether a peer's query waits for the other workers.
@@ -63,6 +61,6 @@ void find_at_peers(redis_host& host, std::vector<std::string> line,
 /// For any worker. Sends `line` as `cluster_surveys::ask_peers` does, and
 /// ignores the replies.
 void tell_peers(redis_host& host, std::vector<std::string> line,
-                bool awaits_all, std::function<void()> done);
+                uint64_t wait_for_all_us, std::function<void()> done);
 
 } // namespace covey::redis

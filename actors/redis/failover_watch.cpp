@@ -51,6 +51,7 @@ void disconnect(redis_call& call) {
 }
 
 void failover_watch::tick() {
+  redirects.tick();
   auto now_us = host_.now_us();
   if (now_us < next_check_us_)
     return;

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/actors/redis/peers/slot_redirects.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 
 namespace covey::redis {
@@ -10,7 +11,7 @@ namespace covey::redis {
 /// Each worker has one.
 class failover_watch {
 public:
-  explicit failover_watch(redis_host& host) : host_(host) {}
+  explicit failover_watch(redis_host& host) : redirects(host), host_(host) {}
 
   void tick();
   /// The node has reached no majority for more than a moment.
@@ -32,6 +33,7 @@ public:
   }
   /// The names under which sentinels list and announce the master.
   std::vector<std::string> master_names;
+  slot_redirects redirects;
 
 private:
   void close_connections();

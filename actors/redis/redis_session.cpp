@@ -260,6 +260,9 @@ std::optional<reply> redis_session::intercept(const redis_request& request,
   if (is_valid)
     if (auto error = merge_refusal(host_, database, request))
       return reject(error);
+  if (client.is_on_cluster_port && is_valid)
+    if (auto error = host_.failover().redirects.redirect(client, request))
+      return reject(error);
   // The commands of a transaction count when they are queued.
   if (is_valid && verb_of(spec) && !spec.has(flag::runs_queue))
     if (auto error

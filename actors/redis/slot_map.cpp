@@ -6,6 +6,7 @@
 #include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey::redis {
 
@@ -209,6 +210,37 @@ std::shared_ptr<const slot_set> own_slots(const redis_host& host,
       *result |= ~slot_set{} >> (core::slot_count - 1 - run.last + run.first)
                                   << run.first;
   return result->all() ? nullptr : result;
+}
+
+std::vector<slot_run> runs_of_other_leaders(const redis_host& host,
+                                            uint32_t keyspace) {
+  if (!has_leaders(host, keyspace))
+    return {};
+  const auto& ks = *host.view().find_keyspace(keyspace);
+  auto runs
+    = partition_runs(host, ks, ks.stale_reads_ms >= core::min_staleness_ms);
+  auto roles = host.roles(keyspace);
+  auto partitions = core::partition_ranges(ks);
+  core::partition_placement placement{host.view()};
+  auto is_voter = [&](uint32_t partition, member_index m) {
+    auto voters = placement.members(ks, partition).voters;
+    return std::find(voters.begin(), voters.end(), m) != voters.end();
+  };
+  // A node without a replica names a voter, which then names the leader.
+  std::set<uint32_t> led;
+  for (size_t i = 0; i < runs.size(); ++i)
+    if (auto own = roles.find(partitions[i].id);
+        own == roles.end() ? is_voter(partitions[i].id, runs[i].home)
+                           : own->second.leader == runs[i].home)
+      led.insert(runs[i].first);
+  add_spare_slots(runs, without_sick(host, redis_members(host)));
+  runs.erase(std::remove_if(runs.begin(), runs.end(),
+                            [&](const slot_run& x) {
+                              return x.home == host.self()
+                                     || led.count(x.first) == 0;
+                            }),
+             runs.end());
+  return runs;
 }
 
 member_index sentinel_master(const redis_host& host) {

@@ -27,6 +27,11 @@ std::vector<slot_run> slot_map(const redis_host& host,
 std::shared_ptr<const slot_set> own_slots(const redis_host& host,
                                           const redis_client& client);
 
+/// The runs of the map whose master is another node that leads them, as far as
+/// this node can tell. Empty unless the keyspace has leaders.
+std::vector<slot_run> runs_of_other_leaders(const redis_host& host,
+                                            uint32_t keyspace);
+
 /// This node, and the connected members that have a Redis port.
 std::vector<core::member_index> redis_members(const redis_host& host);
 

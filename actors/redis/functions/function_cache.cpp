@@ -1,7 +1,6 @@
 #include "covey/actors/redis/functions/function_cache.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/cluster_surveys.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
@@ -11,11 +10,14 @@ namespace covey::redis {
 
 namespace {
 
-/// A change waits for the timeout if a node does not respond.
-constexpr uint64_t function_lease_us = cluster_surveys::timeout_us * 9 / 10;
 constexpr uint64_t unused_functions_us = 600'000'000;
 
 } // namespace
+
+uint64_t function_lease_us(const redis_host& host) {
+  // It must outlast a read, but some clients give a change only 250 ms.
+  return host.view().spans_data_centres() ? 1'000'000 : 100'000;
+}
 
 void call_function_store(redis_host& host, uint32_t keyspace,
                          std::vector<std::string> line, reply_to done) {
@@ -50,7 +52,7 @@ bool function_cache::is_current(uint32_t keyspace) {
   auto now_us = host_.now_us();
   if (now_us >= x.lease_end_us)
     return false;
-  if (now_us + function_lease_us / 2 >= x.lease_end_us && !x.is_reading)
+  if (now_us + function_lease_us(host_) / 2 >= x.lease_end_us && !x.is_reading)
     start_read(keyspace);
   return x.lease_end_us != 0;
 }
@@ -73,7 +75,7 @@ void function_cache::start_read(uint32_t keyspace) {
      served = std::exchange(x.waiting, {})](core::reply result) {
       adopt(x, std::move(result));
       x.lease_end_us = !x.error.is_error() && generation == generation_
-                         ? x.read_us + function_lease_us
+                         ? x.read_us + function_lease_us(host_)
                          : 0;
       for (const auto& done : served)
         done();

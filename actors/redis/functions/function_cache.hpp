@@ -46,6 +46,10 @@ public:
   const callable* find(uint32_t keyspace, std::string_view name);
 
   void end_leases();
+  /// Counts the calls of `end_leases`.
+  uint64_t generation() const {
+    return generation_;
+  }
   /// Call it periodically.
   void forget_unused();
 
@@ -66,9 +70,11 @@ private:
 
   redis_host& host_;
   std::unordered_map<uint32_t, entry> entries_;
-  /// Counts the calls of `end_leases`.
   uint64_t generation_ = 0;
 };
+
+/// A change waits about this long if a member does not respond.
+uint64_t function_lease_us(const redis_host& host);
 
 /// Runs `function_store::read_command` or `write_command`.
 void call_function_store(redis_host& host, uint32_t keyspace,

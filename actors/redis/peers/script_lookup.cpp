@@ -42,6 +42,15 @@ void fetch_script(redis_host& host, const std::string& sha,
 
 } // namespace
 
+bool script_lookup::is_current(uint32_t catalog) {
+  auto& cache = host_.scripts().functions;
+  uint64_t received = owner_.activity().bytes_in;
+  return cache.is_current(catalog)
+         || (received - owner_.input_bytes() <= read_.received_bytes
+             && read_.generation == cache.generation()
+             && read_.catalogs.count(catalog) > 0);
+}
+
 void script_lookup::add_wanted(const redis_client& client,
                                const redis_request& request,
                                wanted_items& out) {
@@ -52,7 +61,7 @@ void script_lookup::add_wanted(const redis_client& client,
     auto& cache = host_.scripts().functions;
     auto keyspaces = function_keyspaces(host_, client);
     for (auto x : keyspaces) {
-      if (!cache.is_current(x))
+      if (!is_current(x))
         break;
       if (cache.find(x, line[1]) != nullptr)
         return;
@@ -94,6 +103,9 @@ bool script_lookup::look_up(const connection_state& connection,
       };
   for (const auto& sha : wanted.scripts)
     fetch_script(host_, sha, finish_one);
+  if (!wanted.catalogs.empty())
+    read_ = {wanted.catalogs, owner_.activity().bytes_in,
+             host_.scripts().functions.generation()};
   for (auto keyspace : wanted.catalogs)
     host_.scripts().functions.read(keyspace, finish_one);
   has_looked_ = pause_.is_on();
@@ -102,12 +114,13 @@ bool script_lookup::look_up(const connection_state& connection,
 
 void announce_functions(redis_host& host, std::function<void()> done) {
   end_function_leases(host, [&host, done = std::move(done)] {
-    tell_peers(host, {"script", "functions"}, true, done);
+    tell_peers(host, {"script", "functions"}, function_lease_us(host) * 11 / 10,
+               done);
   });
 }
 
 void flush_scripts_of_peers(redis_host& host, std::function<void()> done) {
-  tell_peers(host, {"script", "flush"}, false, std::move(done));
+  tell_peers(host, {"script", "flush"}, 0, std::move(done));
 }
 
 void run_script_query(redis_host& host, const std::vector<std::string>& line,

@@ -15,7 +15,7 @@ class script_lookup {
 public:
   /// `owner` has this object as a member.
   script_lookup(redis_host& host, port_session& owner)
-    : host_(host), pause_(owner) {}
+    : host_(host), owner_(owner), pause_(owner) {}
 
   /// Call it just before `request` starts. If it returns false, the session is
   /// resumed later, and calls it again.
@@ -37,13 +37,24 @@ private:
     std::set<uint32_t> catalogs;
   };
 
+  /// A read of catalogs serves all commands that had arrived when it began,
+  /// even if it takes longer than a lease.
+  struct last_read {
+    std::set<uint32_t> catalogs;
+    uint64_t received_bytes = 0;
+    uint64_t generation = 0;
+  };
+
+  bool is_current(uint32_t catalog);
   bool look_up(const connection_state& connection,
                const redis_request& request);
   void add_wanted(const redis_client& client, const redis_request& request,
                   wanted_items& out);
 
   redis_host& host_;
+  port_session& owner_;
   rate_pause pause_;
+  last_read read_;
   /// The lookups for the waiting command have been made.
   bool has_looked_ = false;
   /// A pipeline asks for each missing script only once.

@@ -255,14 +255,20 @@ class Masters:
 
     def __init__(self, connect: Connect, ports: list[int]) -> None:
         self.all = [connect(i) for i in range(3)]
-        by_port = dict(zip(ports, self.all))
+        self.by_port = dict(zip(ports, self.all))
         self.ranges = [
-            (int(first[1:]), int(last[1:]), by_port[int(master[1][1:])])
+            (int(first[1:]), int(last[1:]), self.by_port[int(master[1][1:])])
             for first, last, master in self.all[0].run(["CLUSTER", "SLOTS"])
         ]
 
     def of(self, key: bytes) -> Connection:
         return next(x for first, last, x in self.ranges if first <= slot_of(key) <= last)
+
+    def run(self, key: bytes, words: list[Any]) -> Any:
+        reply = self.of(key).run(words)
+        while isinstance(reply, str) and reply.startswith("-MOVED"):
+            reply = self.by_port[int(reply.split(":")[-1])].run(words)
+        return reply
 
 
 class ClusterTest(ComparisonCase):
@@ -280,7 +286,7 @@ class ClusterTest(ComparisonCase):
     def count_and_list(self, connect: Connect) -> list[Any]:
         masters = self.masters(connect)
         for key in self.keys:
-            self.assertEqual(masters.of(key).run(["SET", key, 1]), "+OK")
+            self.assertEqual(masters.run(key, ["SET", key, 1]), "+OK")
 
         def view() -> list[Any] | None:
             now = self.masters(connect)
@@ -302,6 +308,19 @@ class ClusterTest(ComparisonCase):
         expected = self.compare(self.count_and_list)
         for database in 1, 2:
             self.assertEqual(self.ours(self.count_and_list, database), expected)
+
+    def test_the_other_masters_redirect_to_the_master_of_a_key(self) -> None:
+        def scenario(connect: Connect) -> bool:
+            def redirects() -> bool:
+                masters = self.masters(connect)
+                owner = masters.of(b"key")
+                moved = f"-MOVED {slot_of(b'key')} 127.0.0.1:{owner.socket.getpeername()[1]}"
+                expected = ["$-1" if x is owner else moved for x in masters.all]
+                return [x.run(["GET", "key"]) for x in masters.all] == expected
+
+            return bool(wait_until(redirects, WAIT_SECONDS, "the masters agree"))
+
+        self.assertTrue(self.compare(scenario))
 
     def test_each_master_counts_its_own_subscribers(self) -> None:
         def scenario(connect: Connect) -> list[Any]:
@@ -325,7 +344,7 @@ class ClusterTest(ComparisonCase):
                 master.run(["CONFIG", "SET", "notify-keyspace-events", "Ex"])
                 listener.run(["SUBSCRIBE", "__keyevent@0__:expired"])
             for key in self.keys:
-                masters.of(key).run(["SET", key, 1, "PX", 1])
+                masters.run(key, ["SET", key, 1, "PX", 1])
             events: list[bytes] = []
 
             def has_all() -> bool:
@@ -346,7 +365,7 @@ class ClusterTest(ComparisonCase):
         def scenario(connect: Connect) -> list[Any]:
             masters = self.masters(connect)
             seen = [x.run(["FUNCTION", "LOAD", LIBRARY]) for x in masters.all]
-            seen += [masters.of(key).run(["FCALL", "one", 1, key]) for key in self.keys]
+            seen += [masters.run(key, ["FCALL", "one", 1, key]) for key in self.keys]
             return seen + [x.run(["FUNCTION", "DELETE", "lib"]) for x in masters.all]
 
         self.assertEqual(self.compare(scenario)[-4:], [":1", "+OK", "+OK", "+OK"])
