@@ -179,6 +179,8 @@ def run_fault(servers: Servers, fault: str) -> Outcome:
             if servers.fails_over():
                 wait_until_serving(memcached.port_of(servers.nodes[1]))
                 seconds = time.monotonic() - start
+            # With one address, only the writes that reach a server count.
+            if servers.fails_over() or (fault == "pause" and len(servers.ports) == 1):
                 for_each(second, reconnect)
             # A library without a timeout would wait here until the pause is over.
             if fault != "pause":
