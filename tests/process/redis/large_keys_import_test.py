@@ -87,7 +87,8 @@ class LargeKeysTest(PartitionedCase):
     def test_a_string_above_the_limit_on_values_is_named(self) -> None:
         server = self.restricted_source()
         server.mset({"huge": bytes(9 << 20), "fine": 1})
-        self.assert_says(self.replay(self.url), 5, "the copy of 'huge'", "key 'huge' of database 0 differs")
+        phrases = "the copy of 'huge'", "key 'huge' of database 0 differs"
+        self.assert_says(self.replay(self.url), 5, *phrases)
         self.assertEqual(set(self.default.keys()) - {b"covey:import"}, {b"fine"})
 
 
