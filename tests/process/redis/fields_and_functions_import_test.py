@@ -121,6 +121,7 @@ class ValkeyTest(PartitionedCase):
         self.follow()
         self.assertEqual(self.default.execute_command("FCALL", "deleted", 0), 1)
         self.change(server)
+        self.await_follower(lambda: self.db1.exists("restored"), "database 1 is claimed")
         self.finish()
         self.assert_carried(server)
 
