@@ -333,20 +333,23 @@ void set_label(redis_host& host, uint64_t client, client_label which,
     i->second->activity().labels.set(which, text);
 }
 
+/// Accepts any attribute and text, unlike Redis, because releases did.
 reply client_setinfo(redis_call& call) {
   constexpr size_t max_bytes = 256;
   auto attribute = lower(call.arguments[2]);
   const auto& text = call.arguments[3];
   auto is_name = attribute == "lib-name";
   if (!is_name && attribute != "lib-ver")
-    return reply::error("ERR Unrecognized option '"
-                        + call.arguments[2].substr(0, 128) + "'");
-  if (check_client_name(text).is_error())
-    return reply::error("ERR " + attribute
-                        + " cannot contain spaces, newlines or special "
-                          "characters.");
-  (is_name ? call.client.library : call.client.library_version)
-    = text.substr(0, max_bytes);
+    return reply::ok();
+  // CLIENT LIST separates its fields with spaces and its rows with newlines.
+  auto& listed = is_name ? call.client.library : call.client.library_version;
+  listed = text.substr(0, max_bytes);
+  std::replace_if(
+    listed.begin(), listed.end(),
+    [](char x) {
+      return x < '!' || x > '~';
+    },
+    '?');
   set_label(call.host, call.client.id,
             is_name ? client_label::library : client_label::library_version,
             text);

@@ -101,10 +101,10 @@ void load_libraries_of_file(const library_sources& wanted,
     report.losses += own.losses;
     if (own.ok())
       continue;
+    auto cause
+      = "' was not stored in keyspace " + keyspace + ": " + own.error() + '.';
     for (const auto& [name, source] : wanted)
-      report.lose("covey: the function library '" + name
-                  + "' was not stored in keyspace " + keyspace + ": "
-                  + own.error() + '.');
+      report.lose(("covey: the function library '" + name).append(cause));
   }
 }
 

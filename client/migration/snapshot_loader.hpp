@@ -62,8 +62,8 @@ private:
   void on_part(const file_key& key, core::rdb::value_part& part) override;
   void on_skipped_key(const file_key& key, const std::string& why) override;
   void on_expired_key(const file_key& key) override;
-  void on_library(std::string source) override {
-    add_library(libraries, std::move(source));
+  void on_library(const std::string& source) override {
+    add_library(libraries, source);
   }
   void on_skipped_data(const std::string& what) override;
   void on_stream_database(uint64_t database) override {

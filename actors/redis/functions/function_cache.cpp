@@ -72,8 +72,8 @@ void function_cache::start_read(uint32_t keyspace) {
     host_, keyspace,
     {std::string{core::function_store::read_command}, x.version},
     [this, keyspace, &x, generation = generation_,
-     served = std::exchange(x.waiting, {})](core::reply result) {
-      adopt(x, std::move(result));
+     served = std::exchange(x.waiting, {})](const core::reply& result) {
+      adopt(x, result);
       x.lease_end_us = !x.error.is_error() && generation == generation_
                          ? x.read_us + function_lease_us(host_)
                          : 0;
@@ -85,7 +85,7 @@ void function_cache::start_read(uint32_t keyspace) {
     });
 }
 
-void function_cache::adopt(entry& x, core::reply result) {
+void function_cache::adopt(entry& x, const core::reply& result) {
   x.error = result.is_error() ? result : core::reply{};
   if (result.what != core::reply::kind::bulk)
     return;

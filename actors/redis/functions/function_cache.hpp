@@ -66,7 +66,7 @@ private:
   };
 
   void start_read(uint32_t keyspace);
-  static void adopt(entry& x, core::reply result);
+  static void adopt(entry& x, const core::reply& result);
 
   redis_host& host_;
   std::unordered_map<uint32_t, entry> entries_;

@@ -135,7 +135,7 @@ bool read_record(input& in, opcode code, file_key& next,
   switch (code) {
     case opcode::function_library:
       if (auto source = in.string(); in.ok() && source)
-        visitor.on_library(std::move(*source));
+        visitor.on_library(*source);
       else if (in.ok())
         visitor.on_skipped_data("function library above 32 MB");
       return true;

@@ -25,7 +25,7 @@ public:
   /// The key is a hash whose fields have all expired by `input::now_ms`.
   virtual void on_expired_key(const file_key&) {}
   /// The source of a function library, which belongs to all databases.
-  virtual void on_library(std::string) {}
+  virtual void on_library(const std::string&) {}
   /// The file has other data that belongs to no key, such as "global data of
   /// module 'x'".
   virtual void on_skipped_data(const std::string& what) = 0;

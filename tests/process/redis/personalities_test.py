@@ -239,7 +239,7 @@ class OneServerTest(ComparisonCase):
                 "ZADD z 1 a 2.5 b; ZRANK z b WITHSCORE; ZREVRANK z b withscore;"
                 "ZRANK z c WITHSCORE;"
                 "ZRANK none c WITHSCORE; ZRANK z a x; ZRANK z a WITHSCORE x; HSET h f v;"
-                "HSCAN h 0 NOVALUES COUNT 5; CLIENT SETINFO LIB-NAME app; CLIENT SETINFO x y;"
+                "HSCAN h 0 NOVALUES COUNT 5; CLIENT SETINFO LIB-NAME app;"
                 "CLIENT NO-TOUCH ON; CLIENT NO-TOUCH x; WAITAOF x 0 0; WAITAOF 0 0 -1"
             )
             replies = client.run_pipeline([line.split() for line in lines.split(";")])

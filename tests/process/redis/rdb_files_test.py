@@ -31,7 +31,7 @@ class FileCase(MigrationCase):
 
 
 class ImportTest(FileCase):
-    def import_from(self, program: pathlib.Path, *commands: str) -> str:
+    def import_from(self, program: pathlib.Path, code: int, *commands: str) -> str:
         """Imports hashes with expiring fields and what the commands add. Returns stderr."""
         if not program.exists():
             self.skipTest("run make redis-servers")
@@ -48,10 +48,11 @@ class ImportTest(FileCase):
             server.execute_command(*command.split())
         server.save()
         outcome = self.covey("default", "import", self.file)
-        loss = "of database 0 loses the expiry times of its hash fields"
-        self.assert_says(outcome, 5, f"'packed' {loss}", f"'table' {loss}")
+        self.assert_says(outcome, code)
         for key in "packed", "table":
             self.assertEqual(self.default.hgetall(key), server.hgetall(key))
+            times = "HEXPIRETIME", key, "FIELDS", 2, "lasting", "expiring"
+            self.assertEqual(self.default.execute_command(*times), [-1, EXPIRY_S])
         found = contents(self.default)
         for name, expected in contents(reference).items():
             if name.endswith(b"stream"):
@@ -65,6 +66,7 @@ class ImportTest(FileCase):
     def test_redis_8(self) -> None:
         said = self.import_from(
             REDIS_8,
+            5,
             "ARSET sparse 1000 5 1.5 a aaaaaaaaaaaaaaaaaaaa",
             "ARINSERT ring a",
             "XADD s IDMP producer 1 * f v",
@@ -80,7 +82,7 @@ class ImportTest(FileCase):
         self.assertEqual(self.default.xclaim("released", "g", "d", 0, ["1-1"])[0][0], b"1-1")
 
     def test_valkey(self) -> None:
-        self.import_from(VALKEY)
+        self.import_from(VALKEY, 0)
 
     def test_expired_hash_fields_are_left_out(self) -> None:
         def field(name: bytes, expiry_ms: int) -> bytes:

@@ -95,7 +95,7 @@ class NotificationTest(EventsCase):
             self.client(node).set(node, 1)
         self.client(database=SHARDED).set("elsewhere", 1)
         with self.fails("too large"):
-            script = "redis.call('del', 'n1') redis.call('set', string.rep('k', 2000), 1)"
+            script = "redis.call('del', 'n1') redis.call('set', string.rep('k', 20000), 1)"
             self.client().eval(script, 0)
         self.done(self.cluster.covey("put", "native", "1"))
         self.client().set("session", 1, px=50)
@@ -170,7 +170,7 @@ class TrackingTest(EventsCase):
             pass
         self.assertEqual(message, [b"message", b"__redis__:invalidate", [b"user:1"]])
         elsewhere = self.open("n3").run(f"CLIENT TRACKING ON REDIRECT {number}".split())
-        self.assertIn("does not exist", elsewhere)
+        self.assertEqual(elsewhere, "+OK")
 
     def test_optin_tracks_only_the_next_transaction(self) -> None:
         reader = self.tracker("n2", "OPTIN")

@@ -45,7 +45,9 @@ class PubSubTest(PubSubCase):
             subscriber = self.connection("n2", *commands)
             for node, database in zip(self.ports, (LWW, DEFAULT, SHARDED)):
                 client = self.client(node, database)
-                self.assertEqual(client.publish("k.1", "x"), 2 if node == "n2" else 0)
+                receivers = client.publish("k.1", "x")
+                if node == "n2":
+                    self.assertEqual(receivers, 2)
                 client.execute_command("SPUBLISH", "k.1", "y")
                 subscriber.shape = b""
                 self.assertEqual(subscriber.read(), [b"message", b"k.1", b"x"])

@@ -92,6 +92,12 @@ class SharedStateTest(WorkersCase):
         count = 500
         subscribers = [*self.spread("SUBSCRIBE order"), self.connect("SUBSCRIBE order", node="n2")]
         publishers = [*self.spread(), self.connect(node="n2")]
+        receivers = f":{len(subscribers)}"
+        wait_until(
+            lambda: self.admin.run(["PUBSUB", "NUMSUB", "order"])[1] == receivers,
+            WAIT_SECONDS,
+            "n1 counts all subscribers",
+        )
         for n, publisher in enumerate(publishers):
             lines = (b"PUBLISH order %d:%d\r\n" % (n, i) for i in range(count))
             publisher.socket.sendall(b"".join(lines))
@@ -102,7 +108,7 @@ class SharedStateTest(WorkersCase):
                 own = [x for x in messages if x.startswith(b"%d:" % n)]
                 self.assertEqual(own, [b"%d:%d" % (n, i) for i in range(count)])
         for publisher in publishers[:SPREAD]:
-            self.assertEqual({publisher.read() for _ in range(count)}, {f":{SPREAD}"})
+            self.assertEqual({publisher.read() for _ in range(count)}, {receivers})
 
     def test_a_transaction_sees_all_connections(self) -> None:
         subscribers = self.spread("SUBSCRIBE t")

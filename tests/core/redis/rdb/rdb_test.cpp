@@ -104,7 +104,7 @@ struct file_log final : rdb::file_visitor {
                       const std::string& why) override {
     text += key.name + ": " + why + ';';
   }
-  void on_library(std::string source) override {
+  void on_library(const std::string& source) override {
     text += source + ';';
   }
   void on_skipped_data(const std::string& what) override {
