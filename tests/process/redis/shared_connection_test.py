@@ -31,10 +31,7 @@ FEW_SYNCS = 8
 
 
 class Pipeline:
-    """Commands that increment counters and announce their values, with the expected results.
-
-    The subscriber must be on another node, or else PUBLISH would count it.
-    """
+    """Commands that increment counters and announce their values, with the expected results."""
 
     def __init__(self) -> None:
         self.channel = os.urandom(4).hex()
@@ -60,14 +57,14 @@ class Pipeline:
     def write_and_publish(self, tag: str) -> None:
         key, count, message = self.next_count(tag)
         self.add(["INCR", key], count)
-        self.add(["PUBLISH", self.channel, message], ":0")
+        self.add(["PUBLISH", self.channel, message], ":1")
 
     def block(self, tag: str) -> None:
         key, count, message = self.next_count(tag)
         self.add(["MULTI"], "+OK")
         self.add(["INCR", key], "+QUEUED")
         self.add(["PUBLISH", self.channel, message], "+QUEUED")
-        self.add(["EXEC"], [count, ":0"])
+        self.add(["EXEC"], [count, ":1"])
 
     def script(self, tag: str) -> None:
         key, count, message = self.next_count(tag)
@@ -87,13 +84,21 @@ class Pipeline:
         for add in self.write_and_publish, self.block, self.script:
             add(tag)
 
+    def subscribe(self, subscriber: Connection, sender: Connection) -> None:
+        subscriber.run(["SUBSCRIBE", self.channel])
+        wait_until(
+            lambda: sender.run(["PUBSUB", "NUMSUB", self.channel])[1] == ":1",
+            WAIT_SECONDS,
+            "the sender's node counts the subscriber",
+        )
+
 
 def check_order(
     test: unittest.TestCase, pipeline: Pipeline, sender: Connection, reader: Connection,
     subscriber: Connection,
 ) -> None:  # fmt: skip
     """`reader` checks that the write before each message is visible when the message arrives."""
-    subscriber.run(["SUBSCRIBE", pipeline.channel])
+    pipeline.subscribe(subscriber, sender)
     with ThreadPoolExecutor(1) as pool:
         replies = pool.submit(sender.run_pipeline, pipeline.commands)
         for expected in pipeline.messages:
@@ -147,7 +152,7 @@ class ThreeNodesTest(LinearizableCase):
             _, count, message = pipeline.next_count("a")
             pipeline.add(["INCR", pipeline.key("a")], count)
             pipeline.add(["GET", large], b"x" * size)
-            pipeline.add(["PUBLISH", pipeline.channel, message], ":0")
+            pipeline.add(["PUBLISH", pipeline.channel, message], ":1")
         self.check(pipeline)
 
     def test_the_order_holds_when_slow_scripts_end_a_batch(self) -> None:
@@ -158,7 +163,7 @@ class ThreeNodesTest(LinearizableCase):
             _, count, message = pipeline.next_count("a")
             pipeline.add(["INCR", pipeline.key("a")], count)
             pipeline.add(["EVAL", SLOW_SCRIPT, 1, pipeline.key("a"), steps], ":0")
-            pipeline.add(["PUBLISH", pipeline.channel, message], ":0")
+            pipeline.add(["PUBLISH", pipeline.channel, message], ":1")
         pipeline.mix("a")
         self.check(pipeline)
 
@@ -218,7 +223,7 @@ class TransactionsTest(TransactionCase):
                 pipeline.add(["INCR", near], "+QUEUED")
                 pipeline.add(["INCR", far], "+QUEUED")
                 pipeline.add(["EXEC"], [first, second])
-                pipeline.add(["PUBLISH", pipeline.channel, message], ":0")
+                pipeline.add(["PUBLISH", pipeline.channel, message], ":1")
             pipeline.block("b")
         locks: list[Any] = []
         keys = (["INCRBY", pipeline.key(x), 0] for x in "bd")
@@ -254,7 +259,7 @@ class FailoverTest(TransactionCase):
         leader = wait_until(self.healthy_leader, WAIT_SECONDS, "all replicas have a leader")
         gateway, other = (x for x in self.ports if x != leader)
         sender, reader, subscriber = map(self.open, (gateway, other, other))
-        subscriber.run(["SUBSCRIBE", pipeline.channel])
+        pipeline.subscribe(subscriber, sender)
         sender.run(["SET", "ready", 1])
         self.links.cut((leader, gateway))
         with ThreadPoolExecutor(1) as pool:
