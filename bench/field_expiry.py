@@ -44,7 +44,7 @@ def measure(client: Connection, case: str, fields: int, table: Table) -> None:
         found = latencies_ms(client, is_done)
         figures = (found[int(len(found) * x)] for x in (0.5, 0.99, 0.999))
         table.add(case, phase, f"{time.time() - began:.0f}",
-                  *(f"{x:.1f}" for x in (*figures, found[-1])))
+                  *(f"{x:.1f}" for x in (*figures, found[-1])), samples=found)
 
     def is_packed() -> bool:
         return bool(client.run(["HSCAN", "h", 0, "COUNT", 1])[0] == b"0")

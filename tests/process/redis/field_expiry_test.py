@@ -11,7 +11,7 @@ from tests.harness.cluster import Cluster, ProcessTest, wait_until
 from tests.harness.expiring_fields import FAR_MS, fill, times_of
 from tests.harness.redis_case import with_redis
 from tests.harness.redis_differential import SEED, Author
-from tests.harness.redis_servers import REDIS_8
+from tests.harness.redis_servers import REDIS_8, VALKEY
 from tests.harness.resp import Connection
 from tests.harness.valkey import WAIT_SECONDS, needs_valkey, start_valkey
 
@@ -148,8 +148,8 @@ class FieldExpiryTest(ProcessTest):
         self.start(1)
         ours = self.connect("n1")
         redis, valkey = (
-            self.enterContext(Connection(start_valkey(self.addCleanup, **options)))
-            for options in ({"program": REDIS_8}, {})
+            self.enterContext(Connection(start_valkey(self.addCleanup, program=x)))
+            for x in (REDIS_8, VALKEY)
         )
         for source, target in (ours, ours), (ours, redis), (redis, ours), (valkey, ours):
             for count in 3, 600:

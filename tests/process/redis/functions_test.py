@@ -155,7 +155,7 @@ class FunctionsTest(FunctionsCase):
         self.assertEqual(second.run(["FCALL", "f", 0]), ":0")
         second.run(["FUNCTION", "LOAD", constant("f", 1)])
         self.assertEqual([x.run(["FCALL", "f", 0]) for x in (first, second)], [":0", ":1"])
-        for words in ["FCALL", "f", 0], ["FUNCTION", "LOAD", constant("f", 2)]:
+        for words in ["FCALL", "f", "0"], ["FUNCTION", "LOAD", constant("f", 2)]:
             self.assertIn("needs a keyspace with the policy 'linearizable'", leaderless.run(words))
 
 

@@ -102,7 +102,7 @@ class OneServerTest(ComparisonCase):
     def test_publish_counts_the_subscribers_of_all_nodes(self) -> None:
         def counts(publisher: Connection) -> list[Any]:
             publish = ["PUBLISH", "news", "x"]
-            block = [["MULTI"], ["SET", "k", 1], publish, ["EXEC"]]
+            block: list[Any] = [["MULTI"], ["SET", "k", 1], publish, ["EXEC"]]
             return [
                 publisher.run(publish),
                 publisher.run(["SPUBLISH", "news", "x"]),
@@ -182,7 +182,7 @@ class OneServerTest(ComparisonCase):
             first, second, third = (connect(i) for i in range(3))
             loaded, queued, run = (f"return {i}" for i in range(3))
             shas = [hashlib.sha1(x.encode()).hexdigest() for x in (loaded, queued, run)]
-            steps = [
+            steps: list[Any] = [
                 (second, ["EVALSHA", shas[0], 0]),
                 (first, ["SCRIPT", "LOAD", loaded]),
                 (second, ["EVALSHA", shas[0], 0]),
