@@ -55,12 +55,15 @@ size_t row_sweeper::expire(database& db, size_t budget) {
        ++count) {
     const auto& [at_ms, key] = due[count];
     auto slot = db.context().slot_for(key);
+    auto is_still_due = false;
     if (locks.is_in_use() && locks.is_locked(row_key::place(slot, key)))
-      next_ms = std::min(next_ms, at_ms);
-    else if (db.context().serves(slot, key))
-      db.find(key, value);
-    else // A split has moved the key.
+      is_still_due = true;
+    else if (!db.context().serves(slot, key)) // A split has moved the key.
       db.put_row(row_key::expiry(generation, at_ms, key), {});
+    else if (auto head = db.find(key, value))
+      is_still_due = head->has_expired_fields;
+    if (is_still_due)
+      next_ms = std::min(next_ms, at_ms);
   }
   if (count < due.size())
     next_ms = std::min(due[count].first, next_ms);

@@ -29,13 +29,14 @@ const std::vector<command_group> groups{
   {"guest reader writer owner dba monitor admin",
    "acl|help acl|whoami asking client|caching client|getname client|getredir "
    "client|help client|id client|info client|no-evict client|no-touch "
-   "client|setinfo client|setname client|tracking "
-   "client|trackinginfo role sentinel cluster|info "
+   "client|reply client|setinfo client|setname client|tracking "
+   "client|trackinginfo role sentinel cluster|info cluster|myshardid "
    "cluster|keyslot cluster|myid cluster|nodes cluster|shards "
    "cluster|slots command command|count command|docs command|getkeys "
    "command|help command|info command|list config|get covey.consistency "
    "discard echo exec host: info multi ping post punsubscribe readonly "
-   "readwrite select sunsubscribe time unsubscribe unwatch wait "},
+   "readwrite select sunsubscribe time unsubscribe unwatch wait "
+   "waitaof"},
   {"reader writer owner dba admin",
    "bitcount bitfield_ro bitpos covey.get dbsize dump eval_ro evalsha_ro "
    "exists expiretime geodist geohash geopos georadius_ro "
@@ -50,7 +51,8 @@ const std::vector<command_group> groups{
    "xrange xread xrevrange zcard zcount zdiff zinter zintercard "
    "zlexcount zmscore zrandmember zrange zrangebylex zrangebyscore zrank "
    "zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore "
-   "zunion "},
+   "zunion fcall_ro function|dump function|help function|list function|stats "
+   "hexpiretime hpexpiretime hpttl httl"},
   {"writer owner dba admin",
    "append bitfield bitop blmove blmpop blpop brpop brpoplpush bzmpop "
    "bzpopmax bzpopmin copy covey.del covey.put decr decrby del delifeq "
@@ -64,13 +66,15 @@ const std::vector<command_group> groups{
    "unlink xack xadd xautoclaim xclaim xdel xgroup xreadgroup xsetid "
    "xtrim zadd zdiffstore zincrby zinterstore zmpop zpopmax zpopmin "
    "zrangestore zrem zremrangebylex zremrangebyrank zremrangebyscore "
-   "zunionstore "},
-  {"owner dba admin", "flushdb"},
+   "zunionstore fcall function|delete function|load function|restore hexpire "
+   "hexpireat hgetdel hgetex hpersist hpexpire hpexpireat hsetex"},
+  {"owner dba admin", "flushdb function|flush"},
   {"dba admin", "flushall"},
   {"monitor admin", "client|list latency|help latency|history latency|latest "
                     "slowlog|get slowlog|help slowlog|len"},
   {"admin", "client|kill client|unblock config|resetstat config|set "
-            "latency|reset monitor script|flush script|kill slowlog|reset"}};
+            "function|kill latency|reset monitor script|flush script|kill "
+            "slowlog|reset"}};
 
 std::set<std::string> words_of(const std::string& text) {
   std::istringstream in{text};

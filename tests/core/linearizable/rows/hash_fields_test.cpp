@@ -30,6 +30,9 @@ struct expiry_fixture : test::executor_fixture {
       words.insert(words.end(), {to_string(i), "v"});
     return call(std::move(words));
   }
+  int64_t first_number(line words) {
+    return call(std::move(words)).items.at(0).number;
+  }
   size_t length() {
     return static_cast<size_t>(call({"hlen", "h"}).number);
   }
@@ -58,8 +61,7 @@ CAF_TEST(the stored form of a value is fixed) {
   CAF_CHECK_EQUAL(encode(hash_value{"v"}), "v");
   call({"hset", "h", "f", marked});
   CAF_CHECK_EQUAL(call({"hget", "h", "f"}).text, marked);
-  CAF_CHECK_EQUAL(call({"httl", "h", "fields", "1", "f"}).items.at(0).number,
-                  -1);
+  CAF_CHECK_EQUAL(first_number({"httl", "h", "fields", "1", "f"}), -1);
 }
 
 CAF_TEST(no time is stored before the upgrade is finished) {
@@ -108,8 +110,7 @@ CAF_TEST(fields expire in a full or read only keyspace but not in a standby) {
   fill(0, 300, context.now_ms + 10);
   fill(300, 1, context.now_ms + 20);
   context.disk_full = true;
-  CAF_CHECK_EQUAL(
-    call({"hpexpire", "h", "30", "fields", "1", "0"}).items.at(0).number, 1);
+  CAF_CHECK_EQUAL(first_number({"hpexpire", "h", "30", "fields", "1", "0"}), 1);
   context.now_ms += 20;
   context.read_only = true;
   context.may_expire = false;
