@@ -159,7 +159,9 @@ size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
   size_t count = 0;
   if (context.may_expire && rows_.notes().next_expiry_ms <= context.now_ms) {
     auto sweeping = context_for_chores(context);
-    sweeping.fields_to_sweep = budget;
+    // A field takes several rows and an index update, and requests wait.
+    constexpr size_t max_fields = 128;
+    sweeping.fields_to_sweep = std::min(budget, max_fields);
     rows_.atomically(sweeping, [&](database& db) {
       count = expire(db, budget);
     });
