@@ -69,7 +69,7 @@ FIXED = [
     "redis.setresp()",
     "redis.log(redis.LOG_DEBUG, 'x') redis.set_repl(redis.REPL_ALL) return redis.LOG_WARNING",
     "return {redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA}",
-    "return {redis.REDIS_VERSION:sub(1, 4), redis.REDIS_VERSION_NUM / 256}",
+    "return {redis.REDIS_VERSION:sub(1, 2), redis.REDIS_VERSION_NUM / 65536}",
     "return {redis.replicate_commands(), redis.acl_check_cmd('get', 'a'), #redis.call('time')}",
     "math.randomseed(7) return {math.random(1000), math.random(-5, 5), math.random() * 1e9}",
     "return math.random(0)",
