@@ -46,7 +46,7 @@ def measure(client: Connection, case: str, fields: int, table: Table) -> None:
         table.add(case, phase, f"{time.time() - began:.0f}",
                   *(f"{x:.1f}" for x in (*figures, found[-1])), samples=found)
 
-    def is_packed() -> bool:
+    def is_swept() -> bool:
         return bool(client.run(["HSCAN", "h", 0, "COUNT", 1])[0] == b"0")
 
     due = time.time() + fields / FIELDS_PER_SECOND + 15
@@ -62,7 +62,7 @@ def measure(client: Connection, case: str, fields: int, table: Table) -> None:
     time.sleep(max(0.0, due - 15 - time.time()))
     add_row("before", until(due - 1))
     has_passed = until(due + (1 if case == "some" else fields / FIELDS_PER_SECOND / 2))
-    add_row("expiring", lambda: has_passed() and is_packed())
+    add_row("expiring", lambda: has_passed() and is_swept())
     client.run(["DEL", "h"])
 
 

@@ -237,7 +237,7 @@ size_t executor::delete_rows(const execution_context& context, size_t budget) {
   if (budget == 0)
     return 0;
   release_abandoned_work(context);
-  auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
+  auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget, share) : 0;
   swept += splits_.do_chores(context, budget);
   return swept + retries_.do_chores(now_ms(), budget)
          + rows_.feed().trim(context, budget);

@@ -9,6 +9,10 @@ namespace {
 /// Reading a key's row reads its value, too.
 constexpr size_t max_swept_bytes = 8 << 20;
 constexpr size_t max_listed_prefixes = 1000;
+/// An expired field costs a random read and an index update, and requests wait
+/// for the entry. These limits do not apply to what writes owe.
+constexpr size_t fields_per_entry = 128;
+constexpr size_t cost_of_field = 4;
 
 } // namespace
 
@@ -50,9 +54,12 @@ size_t row_sweeper::expire(database& db, size_t budget) {
   std::string_view value;
   const auto& locks = db.notes().locks;
   const auto& deleted = db.changes().changes();
+  size_t field_rows = 0;
   for (; count < due.size() && db.reads().bytes < max_swept_bytes
-         && deleted.size() <= 3 * count + budget;
+         && field_rows < db.context().fields_to_sweep;
        ++count) {
+    // A key's own rows are its head, and its old and its new expiry row.
+    auto own_rows = deleted.size() + 3;
     const auto& [at_ms, key] = due[count];
     auto slot = db.context().slot_for(key);
     auto is_still_due = false;
@@ -60,8 +67,10 @@ size_t row_sweeper::expire(database& db, size_t budget) {
       is_still_due = true;
     else if (!db.context().serves(slot, key)) // A split has moved the key.
       db.put_row(row_key::expiry(generation, at_ms, key), {});
-    else if (auto head = db.find(key, value))
+    else if (auto head = db.find(key, value)) {
       is_still_due = head->has_expired_fields;
+      field_rows += deleted.size() - std::min(deleted.size(), own_rows);
+    }
     if (is_still_due)
       next_ms = std::min(next_ms, at_ms);
   }
@@ -70,7 +79,7 @@ size_t row_sweeper::expire(database& db, size_t budget) {
   auto& noted_ms = db.notes().next_expiry_ms;
   noted_ms = std::min(noted_ms,
                       db.status() == operation_status::ok ? next_ms : first_ms);
-  return std::max(count, deleted.size() / 3);
+  return count + cost_of_field * field_rows;
 }
 
 void row_sweeper::read_list() {
@@ -155,13 +164,12 @@ size_t row_sweeper::collect(size_t budget) {
   return has_room ? doomed.size() : std::max(doomed.size(), budget);
 }
 
-size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
+size_t row_sweeper::sweep(const execution_context& context, size_t budget,
+                          size_t owed) {
   size_t count = 0;
   if (context.may_expire && rows_.notes().next_expiry_ms <= context.now_ms) {
     auto sweeping = context_for_chores(context);
-    // A field takes several rows and an index update, and requests wait.
-    constexpr size_t max_fields = 128;
-    sweeping.fields_to_sweep = std::min(budget, max_fields);
+    sweeping.fields_to_sweep = std::min(budget, fields_per_entry + owed);
     rows_.atomically(sweeping, [&](database& db) {
       count = expire(db, budget);
     });

@@ -17,8 +17,9 @@ public:
   explicit row_sweeper(leader_rows& rows) : rows_(rows) {}
 
   bool has_work(uint64_t now_ms, bool may_expire) const;
-  /// Deletes up to about `budget` rows, and returns how many.
-  size_t sweep(const execution_context& context, size_t budget);
+  /// Deletes up to about `budget` rows, and returns the budget that it used.
+  /// `owed` is the part of the budget that makes up for written rows.
+  size_t sweep(const execution_context& context, size_t budget, size_t owed);
   /// Whether `collect` has work.
   bool has_garbage() const;
   /// Of the garbage that has to stay until a backup releases its pin. It is

@@ -12,6 +12,11 @@ namespace {
 constexpr uint64_t bucket_count = uint64_t{1} << 63;
 /// Of the lengths of a field and its value.
 constexpr size_t usual_length_bytes = 4;
+/// Packing scans the rows, and a scan passes those that were deleted recently.
+/// So a collection that has had more elements than this is never packed again.
+constexpr size_t max_size_to_pack_later = 4096;
+/// Replaces the lower bound of such a collection.
+constexpr uint64_t never_packed = uint64_t{1} << 48;
 
 uint64_t bucket_in(std::string_view row) {
   return byte_reader{row.substr(row.size() - sizeof(uint64_t))}.u64();
@@ -179,9 +184,13 @@ void row_collection::count_bytes(size_t removed, size_t added) {
   if (!may_pack())
     return;
   auto bytes = min_bytes();
+  if (bytes == never_packed)
+    return;
   head_.value.clear();
-  byte_writer{head_.value}.varint(bytes - std::min<uint64_t>(bytes, removed)
-                                  + added);
+  byte_writer{head_.value}.varint(head_.size > max_size_to_pack_later
+                                    ? never_packed
+                                    : bytes - std::min<uint64_t>(bytes, removed)
+                                        + added);
 }
 
 bool row_collection::put_in_row(std::string_view field,

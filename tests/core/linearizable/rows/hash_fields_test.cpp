@@ -93,8 +93,23 @@ CAF_TEST(a command deletes few of many expired fields and hides the rest) {
   context.now_ms += 1000;
   leader->do_chores(context, 50);
   CAF_CHECK_LESS(changed_rows(), 100U);
-  CAF_CHECK_EQUAL(data_rows(), 1U);
+  CAF_CHECK_LESS(data_rows(), 5U);
   CAF_CHECK_EQUAL(length(), 2U);
+}
+
+CAF_TEST(an entry sweeps few fields unless writes owe more) {
+  fill(0, 5000, context.now_ms + 10);
+  call({"hset", "h", "kept", "v"});
+  commit();
+  context.now_ms += 10;
+  CAF_CHECK_GREATER_OR_EQUAL(leader->do_chores(context, 2000), 500U);
+  CAF_CHECK_LESS(changed_rows(), 200U);
+  auto elements = row_key::data(0) + 'e';
+  auto before = stored.count(elements);
+  fill(5000, 1000, context.now_ms + 10);
+  leader->do_chores(context, 0);
+  commit();
+  CAF_CHECK_LESS_OR_EQUAL(stored.count(elements), before);
 }
 
 CAF_TEST(a hash goes at once with its last field) {

@@ -86,6 +86,17 @@ CAF_TEST(a hash keeps its expiry when it spills and is packed again) {
   CAF_CHECK(call({"pttl", "h"}).number == 5000);
 }
 
+CAF_TEST(a hash that was large is not scanned when it shrinks) {
+  fill(5000);
+  commit();
+  stored.scanned_rows = 0;
+  for (size_t i = 1; i < 5000; ++i)
+    call({"hdel", "h", std::to_string(i)});
+  CAF_CHECK_EQUAL(stored.scanned_rows, 0U);
+  CAF_CHECK_EQUAL(element_rows(), 1U);
+  CAF_CHECK_EQUAL(fields().size(), 1U);
+}
+
 CAF_TEST(a hash that spills and shrinks in one command leaks no rows) {
   call({"hset", "h", "a", "1"});
   call({"hset", "h", "b", std::string(2000, 'x'), "b", "2"});
