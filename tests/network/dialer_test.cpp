@@ -91,8 +91,8 @@ public:
   /// Empty if a supervisor was reached, otherwise why not.
   std::string dial(uint16_t port) {
     if (!dialer_)
-      dialer_
-        = spawn_dialer(system_, {tls_, milliseconds{1000}, milliseconds{3000}});
+      dialer_ = spawn_dialer(system_,
+                             {tls_, milliseconds{1000}, milliseconds{15000}});
     std::string result;
     caf::scoped_actor self{system_};
     self
