@@ -173,6 +173,18 @@ key_reader::read_atomically(const std::string& key,
   return {{std::move(found), static_cast<uint64_t>(expiry_ms), at.offset}};
 }
 
+bool key_reader::has_field_expiry() {
+  // A source may hide the command, or have it and report an earlier version.
+  if (link_.status().has_field_expiry)
+    return true;
+  if (!has_field_expiry_) {
+    auto found = ask({{"COMMAND", "INFO", "HPEXPIRETIME"}}, 1);
+    has_field_expiry_ = !found.empty() && !found.front().items.empty()
+                        && !found.front().items.front().items.empty();
+  }
+  return *has_field_expiry_;
+}
+
 std::vector<core::migration::key_measure>
 key_reader::measure(const key_list& keys) {
   std::vector<redis_command> commands;
@@ -188,6 +200,7 @@ key_reader::measure(const key_list& keys) {
     auto& x = result.emplace_back();
     x = {found[i].is_error() ? "" : found[i].text, size_in(found[i + 1])};
     x.has_batch_reads = link_.status().has_exact_expiry;
+    x.has_field_expiry = x.type == "hash" && has_field_expiry();
     auto length = core::migration::length_command(x.type, keys[i / 2]);
     // Most keys are small strings, and their length does not matter.
     if (length.empty() || (x.type == "string" && x.bytes != 0 && !x.is_large()))

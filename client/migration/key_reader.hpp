@@ -62,6 +62,8 @@ private:
   /// As `ask`, and also sets the source's time and offset in `at`.
   target_port::replies ask_at(std::vector<redis_command> commands,
                               size_t fallible, bool is_atomic, key_sample& at);
+  /// Whether the fields of the source's hashes may have expiry times.
+  bool has_field_expiry();
   redis_command expiry_command(const std::string& key) const;
   /// From the reply to that command. 0: never.
   int64_t expiry_of(const core::reply& x, uint64_t now_ms) const;
@@ -69,6 +71,7 @@ private:
 
   link_context& context_;
   source_link& link_;
+  std::optional<bool> has_field_expiry_;
   uint64_t database_;
 };
 

@@ -79,7 +79,7 @@ public:
                verbs names)
     : key_(std::move(key)), copy_(std::move(copy)), type_(size.type),
       names_(names), size_(size), has_batch_reads_(size.has_batch_reads),
-      has_field_expiry_(type_ == "hash") {}
+      has_field_expiry_(size.has_field_expiry) {}
 
   std::vector<command> request() const override {
     if (!fields_.empty())
@@ -130,15 +130,13 @@ private:
   key_page take_expiry_times(const reply& found) {
     key_page result{{}, {expiry_request()}};
     auto fields = std::exchange(fields_, {});
-    if (found.is_error()) {
-      // ERR means that the source is too old to have the command.
-      has_field_expiry_ = false;
-      if (found.text.rfind("ERR", 0) != 0)
-        error = found.text;
+    if (found.items.size() != fields.size()) {
+      error = found.is_error() ? found.text
+                               : "the reply to HPEXPIRETIME is invalid";
       return {};
     }
     std::map<int64_t, std::vector<std::string>> by_time;
-    for (size_t i = 0; i < fields.size() && i < found.items.size(); ++i)
+    for (size_t i = 0; i < fields.size(); ++i)
       if (auto at_ms = found.items[i].number; at_ms != -1)
         by_time[at_ms].push_back(std::move(fields[i]));
     // A field that has expired since the scan gets a time in the past.

@@ -20,6 +20,8 @@ struct key_measure {
   uint64_t length = 0;
   /// The source has ZMSCORE and SMISMEMBER.
   bool has_batch_reads = false;
+  /// The key is a hash, and the source lets fields expire.
+  bool has_field_expiry = false;
 
   /// `bytes`, or a guess.
   uint64_t estimate() const;

@@ -15,6 +15,14 @@ std::optional<uint64_t> info_number(std::string_view text) {
   return static_cast<uint64_t>(number);
 }
 
+bool is_version_from(std::string_view version, uint64_t major, uint64_t minor) {
+  auto parts = pieces_between(version, ".");
+  parts.resize(2);
+  return std::pair{info_number(parts[0]).value_or(0),
+                   info_number(parts[1]).value_or(0)}
+         >= std::pair{major, minor};
+}
+
 } // namespace
 
 std::vector<std::string_view> pieces_between(std::string_view text,
@@ -31,6 +39,8 @@ std::vector<std::string_view> pieces_between(std::string_view text,
 
 source_status parse_source_status(std::string_view info) {
   source_status result;
+  std::string_view redis_version;
+  std::string_view valkey_version;
   for (auto line : pieces_between(info, "\r\n")) {
     auto name = line.substr(0, line.find(':'));
     auto value = line.substr(std::min(name.size() + 1, line.size()));
@@ -43,8 +53,9 @@ source_status parse_source_status(std::string_view info) {
     else if (name == "second_repl_offset")
       result.first_own_offset = info_number(value).value_or(0);
     else if (name == "redis_version")
-      result.has_exact_expiry
-        = info_number(value.substr(0, value.find('.'))).value_or(0) >= 7;
+      redis_version = value;
+    else if (name == "valkey_version")
+      valkey_version = value;
     else if (name == "run_id" && !value.empty())
       result.run_id = value;
     else if (name.rfind("db", 0) == 0 && value.rfind("keys=", 0) == 0)
@@ -74,6 +85,9 @@ source_status parse_source_status(std::string_view info) {
     else if (value.find(",port=0,state=online") != std::string_view::npos)
       ++result.imports;
   }
+  result.has_exact_expiry = is_version_from(redis_version, 7, 0);
+  result.has_field_expiry = is_version_from(redis_version, 7, 4)
+                            || is_version_from(valkey_version, 9, 0);
   if (result.is_replica)
     result.good_replicas.reset();
   return result;

@@ -36,6 +36,8 @@ struct source_status {
   bool has_backlog = false;
   /// It has PEXPIRETIME.
   bool has_exact_expiry = false;
+  /// Its version lets the fields of a hash expire.
+  bool has_field_expiry = false;
   /// Changes with each start of the server.
   std::string run_id = "unknown";
   std::string replication_id;

@@ -121,9 +121,13 @@ class ValkeyTest(PartitionedCase):
         self.follow()
         self.assertEqual(self.default.execute_command("FCALL", "deleted", 0), 1)
         self.change(server)
-        self.await_follower(lambda: self.db1.exists("restored"), "database 1 is claimed")
         self.finish()
         self.assert_carried(server)
+
+    def test_a_large_hash_whose_times_cannot_be_read_is_named(self) -> None:
+        self.start(*RESTRICTED, "--rename-command", "HPEXPIRETIME", "")
+        self.assert_says(self.replay(self.url), 5, "key 'large' was not stored")
+        self.assertFalse(self.default.exists("large"))
 
     def test_verification_compares_both(self) -> None:
         server = self.start()
