@@ -1,6 +1,5 @@
 #include "covey/client/import/record_loader.hpp"
 
-#include "covey/client/backup/record_parts.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
@@ -22,6 +21,11 @@ record_loader::record_loader(client& kv, request_options how, import_mode mode,
   : kv_(kv), how_(with_long_timeout(std::move(how))),
     takes_parts_(mode == import_mode::insert),
     importer_(kv, how_, mode, in_flight) {}
+
+std::string record_loader::refusal(const record_elements& x) {
+  return takes_parts_ ? expiry_check_.refusal(x.kind, x.items)
+                      : leaderless_refusal(x.kind, x.items);
+}
 
 void record_loader::remove(std::string key) {
   std::string empty;
@@ -49,8 +53,7 @@ void record_loader::add_whole(std::string key, std::string record) {
   if (takes_parts_)
     record = without_entries(std::move(record), wall_clock_ms());
   auto elements = elements_of(record);
-  if (elements && !takes_parts_
-      && !leaderless_refusal(elements->kind, elements->items).empty()) {
+  if (elements && !refusal(*elements).empty()) {
     open_ = {std::move(key)};
     return close_key(record);
   }
@@ -90,6 +93,12 @@ void record_loader::add_part(backup_row row) {
 void record_loader::take_part(std::string record) {
   if (!open_.outcome.ok())
     return;
+  if (auto why = refusal(elements_of(record).value_or(record_elements{}));
+      !why.empty()) {
+    open_.outcome.code = errc::bad_message;
+    open_.outcome.text = std::move(why);
+    return;
+  }
   if (takes_parts_) {
     importer_.send_retries();
     if (how_.standby != 0 && !std::exchange(open_.is_cleared, true)) {
@@ -107,14 +116,9 @@ void record_loader::take_part(std::string record) {
       });
     return;
   }
-  auto elements = elements_of(record).value_or(record_elements{});
-  auto why = leaderless_refusal(elements.kind, elements.items);
   open_.bytes += record.size();
   open_.records.push_back(std::move(record));
-  if (!why.empty()) {
-    open_.outcome.code = errc::bad_message;
-    open_.outcome.text = std::move(why);
-  } else if (open_.bytes > highest_value_limit) {
+  if (open_.bytes > highest_value_limit) {
     open_.outcome.code = errc::value_too_large;
     open_.outcome.text = too_large_for_leaderless;
   }

@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include "covey/client/backup/record_parts.hpp"
 #include "covey/client/backup/row_file.hpp"
+#include "covey/client/import/field_expiry_check.hpp"
 #include "covey/client/import/importer.hpp"
 
 namespace covey::client {
@@ -50,6 +52,8 @@ private:
     bool is_cleared = false;
   };
 
+  /// Why the keyspace cannot hold these elements; empty if it can.
+  std::string refusal(const record_elements& x);
   void remove(std::string key);
   void add_whole(std::string key, std::string record);
   void add_part(backup_row row);
@@ -60,6 +64,7 @@ private:
   client& kv_;
   request_options how_;
   bool takes_parts_;
+  field_expiry_check expiry_check_{kv_, how_};
   importer importer_;
   open_key open_;
   uint64_t expired_ = 0;

@@ -30,8 +30,9 @@ void value_loader::add(const core::rdb::file_key& key,
   auto is_whole = !open_ && part.is_last;
   if (!open_)
     open_ = {key.name, key.expires_at_ms};
-  if (auto why = leaderless_refusal(part.kind, part.items);
-      !is_linearizable_ && !why.empty())
+  if (auto why = is_linearizable_ ? expiry_check_.refusal(part.kind, part.items)
+                                  : leaderless_refusal(part.kind, part.items);
+      !why.empty())
     refuse(errc::bad_message, std::move(why));
   if (is_whole || !is_linearizable_) {
     join(part);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/client/import/field_expiry_check.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/redis/rdb/file_reader.hpp"
 
@@ -51,6 +52,7 @@ private:
   client& kv_;
   request_options how_;
   bool is_linearizable_;
+  field_expiry_check expiry_check_{kv_, how_};
   importer importer_;
   /// Of the puts since the last `drain`.
   size_t weight_ = 0;
