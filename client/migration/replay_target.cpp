@@ -7,6 +7,8 @@
 #include "covey/core/redis/migration/key_pager.hpp"
 
 #include <algorithm>
+#include <thread>
+#include <utility>
 
 namespace covey::client {
 
@@ -80,6 +82,30 @@ void apply_function(target_port& port, uint64_t database,
     if (answer.is_error()
         && (sent.front().size() < 2 || sent.front()[1] != "DELETE"))
       x.effect.loss = answer.text;
+}
+
+/// No marker guards the writes of a snapshot, and their process checks its
+/// markers only twice a second. Waits until it adds no more keys.
+void await_earlier_load(target_port& port,
+                        const std::map<uint64_t, uint64_t>& databases,
+                        import_report& report) {
+  constexpr std::chrono::seconds quiet_time{2};
+  auto count_keys = [&] {
+    int64_t sum = 0;
+    for (const auto& [database, port_database] : databases)
+      for (const auto& x : port.require(port_database, {{"DBSIZE"}}))
+        sum += x.number;
+    return sum;
+  };
+  retry_schedule limit;
+  for (auto keys = count_keys(); report.ok();) {
+    std::this_thread::sleep_for(quiet_time);
+    if (auto before = std::exchange(keys, count_keys()); before == keys)
+      return;
+    if (!limit.next_attempt())
+      report.stop("another process keeps writing to the keyspaces; stop it, "
+                  "and repeat the command");
+  }
 }
 
 /// Whether the import of the marker puts `database` into `keyspace`.
@@ -218,9 +244,10 @@ std::optional<import_phase> replay_target::find() {
   return whole->phase;
 }
 
-void replay_target::take_over() {
-  std::vector<marker> all;
+void replay_target::take_markers(std::vector<marker>& all) {
   for (const auto& [database, name] : found_) {
+    if (claimed_.count(database) > 0)
+      continue;
     auto number = port.find_database(name);
     if (!number)
       return;
@@ -237,9 +264,20 @@ void replay_target::take_over() {
       to.applied[i] = x->shards[i].applied;
     all.push_back(std::move(*x));
   }
+}
+
+void replay_target::take_over() {
+  std::vector<marker> all;
+  take_markers(all);
+  // The other process may have claimed a keyspace since the first search. It
+  // can now write to no further one.
+  if (!all.empty() && report_.ok() && find())
+    take_markers(all);
   state_ = core::migration::combine_markers(all).value_or(state_);
   state_.mapping = core::migration::encode_mapping(map_.names());
   report_.losses = state_.losses;
+  if (!all.empty() && state_.phase == import_phase::copying)
+    await_earlier_load(port, databases(), report_);
 }
 
 bool replay_target::claim(uint64_t database) {
@@ -258,7 +296,10 @@ bool replay_target::claim(uint64_t database) {
   }
   if (!check_marker_rules(*status, report_))
     return false;
-  auto number = port.find_database(status->name());
+  // An import that another process has taken over must leave no new marker.
+  store_state();
+  auto number
+    = report_.ok() ? port.find_database(status->name()) : std::nullopt;
   if (!number)
     return false;
   auto size = port.require(*number, {{"DBSIZE"}});
@@ -275,6 +316,9 @@ bool replay_target::claim(uint64_t database) {
       is_whole_server(state_));
   if (report_.ok())
     commit(claimed_[database] = {*number, has_partition_rules(*status)}, {});
+  // If this succeeds, any process that takes over will find the new marker.
+  if (claimed_.size() > 1)
+    store_state();
   return report_.ok();
 }
 
@@ -288,6 +332,7 @@ void replay_target::claim_any() {
 void replay_target::set_libraries(const library_sources& all,
                                   bool removes_others) {
   claim_any();
+  store_state();
   for (const auto& [database, to] : claimed_)
     target_libraries{port, to.port_database, report_}.load(all, removes_others);
 }
@@ -445,8 +490,11 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
     remove_keys(to, progress.slots);
     writes.front().effect = {};
   }
-  if (writes.front().is_function())
+  if (writes.front().is_function()) {
+    // This stops an import that another process has taken over.
+    commit(to, {});
     apply_function(port, to.port_database, writes.front());
+  }
   std::vector<redis_command> commands;
   uint64_t known_losses = 0;
   for (const auto& x : writes) {

@@ -82,6 +82,9 @@ private:
     std::map<size_t, uint64_t> applied{};
   };
 
+  /// Becomes the owner of the markers in `found_` that it does not own yet, and
+  /// adds them to `all`.
+  void take_markers(std::vector<marker>& all);
   /// Even a source without keys needs a place for its position and libraries.
   void claim_any();
   /// Nothing if the keyspace has no unfinished import.
