@@ -4,6 +4,7 @@
 #include "covey/client/error_text.hpp"
 #include "covey/core/base/text.hpp"
 #include "covey/core/values/collection.hpp"
+#include "covey/core/values/hash_value.hpp"
 #include "covey/core/values/reply.hpp"
 
 namespace covey::client {
@@ -113,7 +114,7 @@ void typed_value::decode(std::string_view packed) {
     if (type == kind::set)
       members.emplace(name);
     else if (type == kind::map)
-      fields.emplace(name, value);
+      fields.emplace(name, core::decode_hash_value(value).bytes);
   }
 }
 

@@ -1,6 +1,7 @@
 #define CAF_SUITE client.mergeable
 
 #include "covey/core/values/collection.hpp"
+#include "covey/core/values/hash_value.hpp"
 #include "covey/core/values/reply.hpp"
 #include "covey/mergeable.hpp"
 #include "covey/tests/test.hpp"
@@ -64,6 +65,13 @@ CAF_TEST(only integers of 64 bits are numbers) {
     core::encode_items({{"n", "3"}, {"s", "x"}}, core::value_kind::hash));
   CAF_CHECK(map.number("n") == 3);
   CAF_CHECK(!map.number("s") && !map.number("missing") && !map.number());
+}
+
+CAF_TEST(a field that expires has its own bytes as its value) {
+  auto stored = core::encode(core::hash_value{"3", 4'000'000'000'000});
+  auto map
+    = decoded(core::encode_items({{"n", stored}}, core::value_kind::hash));
+  CAF_CHECK(map.number("n") == 3);
 }
 
 CAF_TEST(siblings have no type) {

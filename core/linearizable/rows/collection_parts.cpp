@@ -1,7 +1,7 @@
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/lists/list_parts.hpp"
-#include "covey/core/linearizable/rows/row_collection.hpp"
 #include "covey/core/linearizable/rows/sorted_sets/sorted_set_parts.hpp"
 #include "covey/core/linearizable/rows/streams/stream_parts.hpp"
 
@@ -53,7 +53,16 @@ std::string pack_collection(database& db, const key_head& head) {
   read_part(db, head, 0, all);
   if (db.status() != operation_status::ok)
     return encode_items({}, head.kind);
-  return encode_items(all.sorted_items(), head.kind);
+  auto items = all.sorted_items();
+  if (head.field_expiry_ms != 0) {
+    auto has_expired
+      = [now_ms = hash_fields{db, head}.now_ms()](const auto& x) {
+          return decode_hash_value(x.second).has_expired(now_ms);
+        };
+    items.erase(std::remove_if(items.begin(), items.end(), has_expired),
+                items.end());
+  }
+  return encode_items(items, head.kind);
 }
 
 void store_collection(database& db, std::string_view key, value_kind kind,

@@ -49,7 +49,7 @@ uint64_t read_part(database& db, const key_head& head, uint64_t cursor,
 /// the database.
 void add_part(database& db, key_head& head, const collection_items& items);
 
-/// The whole collection as one value.
+/// The whole collection as one value, without the fields that have expired.
 std::string pack_collection(database& db, const key_head& head);
 
 /// Replaces the key with a collection of `items`, or removes it if there are

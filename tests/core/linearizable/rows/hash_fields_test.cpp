@@ -112,6 +112,16 @@ CAF_TEST(an entry sweeps few fields unless writes owe more) {
   CAF_CHECK_LESS_OR_EQUAL(stored.count(elements), before);
 }
 
+CAF_TEST(a native read omits expired fields whose rows are still stored) {
+  fill(0, 5000, context.now_ms + 10);
+  fill(5000, 1, context.now_ms + 20);
+  commit();
+  context.now_ms += 10;
+  auto value = transact({{}, {{key_step::kind::get, "h"}}}).steps.at(0).value;
+  auto items = decode_items(value, value_kind::hash);
+  CAF_CHECK_EQUAL(items.value_or(collection_items{}).size(), 1U);
+}
+
 CAF_TEST(a hash goes at once with its last field) {
   fill(0, 5000, context.now_ms + 10);
   commit();
