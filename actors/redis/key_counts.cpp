@@ -33,7 +33,9 @@ void key_counts::start(size_t database) {
   auto& x = counts_[database];
   x.is_wanted = client.is_there;
   const auto* ks = keyspace_of(host_, database).keyspace();
-  x.scans = ks == nullptr || (!ks->is_linearizable() && !ks->is_cache());
+  // The owners of a cache count their items, but not by slot.
+  x.scans = ks == nullptr
+            || (ks->is_cache() ? is_for_cluster_port_ : !ks->is_linearizable());
   x.started_us = host_.now_us();
   auto done = [this, &x, is_wanted = x.is_wanted](const core::reply& result) {
     if (!*is_wanted)

@@ -418,6 +418,26 @@ class PortsTest(ProcessTest):
             self.assertEqual(is_listening(other), named == other)
             node.terminate()
 
+    def test_info_on_the_cluster_port_does_not_scan_a_cache_each_time(self) -> None:
+        cluster = Cluster(2, {"default": {"policy": "cache", "replication": 1}})
+        self.own(cluster)
+        writer_port, port = with_redis(cluster)["n1"], int(PORT_POOL.take())
+        cluster["n1"].knobs["redis.cluster-port"] = port
+        cluster.start()
+        writer, client = (self.enterContext(Connection(x)) for x in (writer_port, port))
+        pairs = [x for i in range(5000) for x in (f"key{i}", 1)]
+        wait_until(lambda: writer.run(["MSET", *pairs]) == "+OK", WAIT_SECONDS, "the cache is full")
+
+        def requests_for(*commands: list[str]) -> int:
+            def count() -> int:
+                return int(cluster.status("n1")["statistics"]["requests.gets"])
+
+            before = count()
+            client.run_pipeline(commands)
+            return count() - before
+
+        self.assertLess(requests_for(*[["INFO"]] * 40), 10 * requests_for(["DBSIZE"]))
+
 
 if __name__ == "__main__":
     skips.main()
