@@ -113,7 +113,8 @@ std::string advice(errc code) {
     case errc::clock_skew:
       return "Synchronise the nodes' clocks, then try again";
     case errc::bad_message:
-      return "Use a covey command of the same version as the nodes";
+      return "If the request should be supported, use a covey command of the "
+             "same version as the nodes";
     case errc::disk_full:
       return "Free disk space on the nodes, or add nodes; reads still work";
     case errc::storage_failed:
