@@ -6,6 +6,7 @@
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/actors/redis/slot_map.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/subcommands.hpp"
 
 #include <algorithm>
 #include <initializer_list>
@@ -122,9 +123,16 @@ void shards(const redis_call& call) {
   call.done(reply::array(std::move(result)));
 }
 
+/// A line of CLUSTER NODES.
+struct node_line {
+  /// Only a replica has one.
+  std::optional<member_index> master;
+  std::string text;
+};
+
 /// This format gives a node one role and one master, so a node that leads any
 /// partition is not listed as a replica.
-void nodes(const redis_call& call) {
+std::map<member_index, node_line> node_lines(const redis_call& call) {
   std::map<member_index, std::string> ranges;
   std::map<member_index, member_index> masters;
   for (auto m : redis_members(call.host))
@@ -136,18 +144,64 @@ void nodes(const redis_call& call) {
     for (auto m : run.replicas)
       masters.emplace(m, run.home);
   }
-  std::string result;
+  std::map<member_index, node_line> result;
   for (const auto& [m, slots] : ranges) {
+    auto& line = result[m];
+    if (slots.empty() && masters.count(m) > 0)
+      line.master = masters[m];
     auto port = std::to_string(port_of(call, m));
-    auto role = slots.empty() && masters.count(m) > 0
-                  ? "slave " + node_id(call.host, masters[m])
-                  : "master -";
-    append(result, {node_id(call.host, m), " ", call.host.redis_address(m), ":",
-                    port, "@", port, m == call.host.self() ? " myself," : " ",
-                    role, " 0 0 ", std::to_string(call.host.view().id().number),
-                    " connected", slots, "\n"});
+    auto role
+      = line.master ? "slave " + node_id(call.host, *line.master) : "master -";
+    append(line.text,
+           {node_id(call.host, m), " ", call.host.redis_address(m), ":", port,
+            "@", port, m == call.host.self() ? " myself," : " ", role, " 0 0 ",
+            std::to_string(call.host.view().id().number), " connected", slots});
   }
+  return result;
+}
+
+void nodes(const redis_call& call) {
+  std::string result;
+  for (const auto& [m, line] : node_lines(call))
+    append(result, {line.text, "\n"});
   call.done(reply::bulk(std::move(result)));
+}
+
+reply replicas_of_node(const redis_call& call) {
+  const auto& id = call.arguments[2];
+  auto result = reply::error("ERR Unknown node " + id.substr(0, 128));
+  auto found = reply::array();
+  for (auto& [m, line] : node_lines(call)) {
+    if (node_id(call.host, m) == id)
+      result = line.master
+                 ? reply::error("ERR The specified node is not a master")
+                 : reply{};
+    if (line.master && node_id(call.host, *line.master) == id)
+      found.items.push_back(reply::bulk(std::move(line.text)));
+  }
+  return result.is_error() ? result : found;
+}
+
+/// COUNTKEYSINSLOT, or with a fourth argument GETKEYSINSLOT. Only the slot's
+/// master has keys.
+void keys_in_slot(redis_call& call) {
+  auto is_list = call.arguments.size() == 4;
+  auto slot = core::to_integer(call.arguments[2]);
+  auto limit = is_list ? core::to_integer(call.arguments[3]) : 0;
+  if (!slot || !limit)
+    return call.done(reply::error(core::not_an_integer));
+  if (*slot < 0 || *slot >= core::slot_count || *limit < 0)
+    return call.done(reply::error(is_list ? "ERR Invalid slot or number of keys"
+                                          : "ERR Invalid slot"));
+  auto runs = runs_of(call);
+  if (std::none_of(runs.begin(), runs.end(), [&](const slot_run& x) {
+        return x.home == call.host.self() && x.first <= *slot
+               && *slot <= x.last;
+      }))
+    return call.done(is_list ? reply::array() : reply::integer(0));
+  report_slot(call, static_cast<uint32_t>(*slot),
+              is_list ? std::optional{static_cast<size_t>(*limit)}
+                      : std::nullopt);
 }
 
 void cluster_info(const redis_call& call) {
@@ -185,6 +239,7 @@ bool lacks_full_map(const redis_call& call) {
 
 void cluster(redis_call& call) {
   auto part = core::lower(call.arguments[1]);
+  auto count = call.arguments.size();
   if (!call.host.is_cluster() && !call.client.is_on_cluster_port)
     call.done(reply::error("ERR This instance has cluster support disabled"));
   else if ((part == "slots" || part == "shards") && lacks_full_map(call))
@@ -199,19 +254,27 @@ void cluster(redis_call& call) {
     cluster_info(call);
   else if (part == "myid" || part == "myshardid")
     call.done(reply::bulk(node_id(call.host, call.host.self())));
-  else if (part == "keyslot" && call.arguments.size() == 3)
+  else if (part == "keyslot" && count == 3)
     call.done(reply::integer(core::slot_of(call.arguments[2], true)));
+  else if ((part == "replicas" || part == "slaves") && count == 3)
+    call.done(replicas_of_node(call));
+  else if ((part == "countkeysinslot" && count == 3)
+           || (part == "getkeysinslot" && count == 4))
+    keys_in_slot(call);
+  else if (part == "help")
+    call.done(core::list_subcommands(
+      {"COUNTKEYSINSLOT slot", "GETKEYSINSLOT slot count", "INFO",
+       "KEYSLOT key", "MYID", "MYSHARDID", "NODES", "REPLICAS id", "SHARDS",
+       "SLOTS"}));
   else
-    call.done(reply::error("ERR unknown subcommand '"
-                           + call.arguments[1].substr(0, 128)
-                           + "'. Try CLUSTER HELP."));
+    call.done(core::unknown_subcommand(call.arguments));
 }
 
 } // namespace
 
 void add_cluster_commands(command_rows& out) {
   out.insert(out.end(),
-             {core::command_spec{"cluster", -2, flag::read, cluster}});
+             {core::command_spec{"cluster", -2, flag::spans_workers, cluster}});
 }
 
 } // namespace covey::redis

@@ -32,9 +32,17 @@ bool is_in_category(const row& spec, std::string_view category) {
   return spec.has(flag::script | flag::about_scripts);
 }
 
+/// The arguments by which a cluster client can route the command.
+core::key_positions routing_keys(const row& spec) {
+  if (spec.has(flag::sharded))
+    return core::one_key;
+  return spec.keys.first < 0 || spec.find_keys != nullptr ? core::no_keys
+                                                          : spec.keys;
+}
+
 reply describe_command(const row& spec) {
   auto is_movable = spec.keys.first < 0 || spec.find_keys != nullptr;
-  auto keys = is_movable ? core::no_keys : spec.keys;
+  auto keys = routing_keys(spec);
   auto flags = reply::set({});
   for (const auto& [name, applies] :
        {std::pair{"write", spec.writes},

@@ -78,6 +78,8 @@ struct walk {
   size_t key_bytes = 0;
   /// Null: all.
   std::shared_ptr<const slot_set> slots;
+  /// Only keys with this slot in Redis Cluster, whatever the keyspace's rule.
+  std::optional<uint32_t> cluster_slot;
   /// Gets the error, if there is one.
   std::function<void(walk&, const reply*)> done;
 
@@ -90,6 +92,7 @@ struct walk {
            core::bounded_glob& glob) {
     if (!glob.matches(pattern, key) || key == core::function_catalog_key
         || (slots && !slots->test(slot_of(key)))
+        || (cluster_slot && cluster_slot != core::slot_of(key, true))
         || (!kind.empty() && kind != to_string(type)))
       return false;
     ++count;
@@ -342,6 +345,25 @@ void flushall(redis_call& call) {
 }
 
 } // namespace
+
+void report_slot(redis_call& call, uint32_t slot, std::optional<size_t> limit) {
+  auto x = std::make_shared<walk>(call, "*");
+  x->cluster_slot = slot;
+  // Without hash tags, a key with braces is stored in some other slot.
+  x->slots = x->hash_tags && !x->is_ordered
+               ? std::make_shared<const slot_set>(slot_set{}.set(slot))
+               : nullptr;
+  x->counts_only = !limit;
+  x->done = [limit, done = std::move(call.done)](walk& w, const reply* error) {
+    w.keys.resize(std::min(w.keys.size(), limit.value_or(0)));
+    done(error != nullptr ? *error
+         : limit          ? reply::array(std::move(w.keys))
+                          : reply::integer(static_cast<int64_t>(w.count)));
+  };
+  x->wanted = std::max<size_t>(limit.value_or(SIZE_MAX), 1);
+  x->needs_cursor = false;
+  go_on(x);
+}
 
 void add_keyspace_commands(command_rows& out) {
   out.insert(

@@ -140,6 +140,9 @@ void run_single_key_call(redis_host& host, connection_state& connection,
 void run_command(const core::command_spec& spec, redis_call&& call);
 /// Runs the command that a handler has put in `call.arguments`.
 void run_rewritten(redis_call call);
+/// Replies with up to `limit` keys of a slot as CLUSTER KEYSLOT computes it, or
+/// without a limit with their number.
+void report_slot(redis_call& call, uint32_t slot, std::optional<size_t> limit);
 /// Runs a command that has `flag::per_key`.
 void sum_over_keys(redis_call& call);
 

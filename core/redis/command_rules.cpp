@@ -34,9 +34,10 @@ std::vector<command_rule> listed_rules() {
               {"caching", "getname", "getredir", "help", "id", "info",
                "no-evict", "no-touch", "reply", "setinfo", "setname",
                "tracking", "trackinginfo"});
-  subcommands(
-    need::login, "cluster",
-    {"info", "keyslot", "myid", "myshardid", "nodes", "shards", "slots"});
+  subcommands(need::login, "cluster",
+              {"help", "info", "keyslot", "myid", "myshardid", "nodes",
+               "replicas", "shards", "slaves", "slots"});
+  subcommands(need::read, "cluster", {"countkeysinslot", "getkeysinslot"});
   subcommands(need::login, "command",
               {"count", "docs", "getkeys", "help", "info", "list"});
   subcommands(need::login, "config", {"get"});
@@ -45,7 +46,7 @@ std::vector<command_rule> listed_rules() {
   subcommands(
     need::read, "pubsub",
     {"channels", "help", "numpat", "numsub", "shardchannels", "shardnumsub"});
-  subcommands(need::read, "script", {"exists", "load"});
+  subcommands(need::read, "script", {"exists", "help", "load"});
   subcommands(need::read, "function", {"dump", "help", "list", "stats"});
   subcommands(need::write, "function", {"delete", "load", "restore"});
   subcommands(need::keyspace_admin, "function", {"flush"});

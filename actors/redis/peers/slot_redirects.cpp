@@ -39,6 +39,10 @@ std::optional<core::reply>
 slot_redirects::redirect(const redis_client& client,
                          const redis_request& request) {
   auto keys = request.keys();
+  // A client that only publishes must learn of new masters too. Subscribers
+  // stay where they are, because some libraries would not subscribe again.
+  if (request.spec->has(flag::sharded))
+    keys.emplace_back(request.arguments[1]);
   if (keys.empty() || (client.accepts_stale_reads && !request.spec->writes))
     return std::nullopt;
   auto [entry, is_new]

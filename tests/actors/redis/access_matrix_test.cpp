@@ -36,7 +36,7 @@ const std::vector<command_group> groups{
    "command|help command|info command|list config|get covey.consistency "
    "discard echo exec host: info multi ping post punsubscribe readonly "
    "readwrite select sunsubscribe time unsubscribe unwatch wait "
-   "waitaof"},
+   "waitaof cluster|help cluster|replicas cluster|slaves"},
   {"reader writer owner dba admin",
    "bitcount bitfield_ro bitpos covey.get dbsize dump eval_ro evalsha_ro "
    "exists expiretime geodist geohash geopos georadius_ro "
@@ -52,7 +52,8 @@ const std::vector<command_group> groups{
    "zlexcount zmscore zrandmember zrange zrangebylex zrangebyscore zrank "
    "zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore "
    "zunion fcall_ro function|dump function|help function|list function|stats "
-   "hexpiretime hpexpiretime hpttl httl"},
+   "hexpiretime hpexpiretime hpttl httl cluster|countkeysinslot "
+   "cluster|getkeysinslot script|help"},
   {"writer owner dba admin",
    "append bitfield bitop blmove blmpop blpop brpop brpoplpush bzmpop "
    "bzpopmax bzpopmin copy covey.del covey.put decr decrby del delifeq "
