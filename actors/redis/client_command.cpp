@@ -3,6 +3,7 @@
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
 
@@ -26,6 +27,7 @@ struct client_filter {
   std::optional<std::string> type;
   std::optional<std::string> user;
   std::optional<std::string> address;
+  std::optional<std::string> local_address;
   /// The ID of the client that has sent the command.
   uint64_t caller = 0;
   bool skips_caller = false;
@@ -41,6 +43,13 @@ struct client_filter {
   }
 };
 
+std::string local_address_of(redis_host& host, const redis_client& client) {
+  return host.redis_address(host.self()) + ":"
+         + std::to_string(client.is_on_cluster_port
+                            ? host.shared().cluster_port
+                            : host.redis_port(host.self()));
+}
+
 /// This worker's, in the order of their IDs.
 std::map<uint64_t, redis_session*> find_sessions(redis_host& host,
                                                  const client_filter& filter) {
@@ -54,6 +63,8 @@ std::map<uint64_t, redis_session*> find_sessions(redis_host& host,
         && (!filter.type || filter.type == type)
         && (!filter.user || filter.user == x.rights->user())
         && (!filter.address || filter.address == x.address)
+        && (!filter.local_address
+            || filter.local_address == local_address_of(host, x))
         && !(filter.skips_caller && id == filter.caller))
       result.emplace(id, session);
   }
@@ -79,8 +90,7 @@ std::string describe_session(redis_host& host, const redis_session& session) {
                + (x.accepts_stale_reads ? "r" : "");
   const auto& output = session.replies().output;
   return "id=" + to_string(x.id) + " addr=" + x.address
-         + " laddr=" + host.redis_address(host.self()) + ":"
-         + to_string(host.redis_port(host.self())) + " fd=0 name=" + x.name
+         + " laddr=" + local_address_of(host, x) + " fd=0 name=" + x.name
          + " age=" + seconds_since(state.opened_us)
          + " idle=" + seconds_since(state.active_us) + " flags="
          + (flags.empty() ? "N" : flags) + " db=" + to_string(x.database)
@@ -183,6 +193,8 @@ reply add_kill_filter(client_filter& filter, const std::string& name,
     filter.ids = {static_cast<uint64_t>(id)};
   } else if (name == "addr") {
     filter.address = value;
+  } else if (name == "laddr") {
+    filter.local_address = value;
   } else if (name == "user") {
     filter.user = value;
   } else if (name == "skipme"
@@ -263,8 +275,9 @@ bool concerns_peers(const client_line& line, const reply& own) {
     return own.is_error();
   auto names_client = part == "unblock";
   for (size_t i = 2; i < line.size(); i += 2)
-    names_client
-      = names_client || lower(line[i]) == "id" || lower(line[i]) == "addr";
+    if (auto name = lower(line[i]);
+        name == "id" || name == "addr" || name == "laddr")
+      names_client = true;
   return names_client && !own.is_error() && own.number == 0;
 }
 
@@ -293,10 +306,8 @@ void add_peer_replies(redis_host& first, const client_line& line, reply own,
 
 template <void (*Run)(redis_host&, const client_line&, uint64_t, reply_to)>
 void across_nodes(redis_call& call) {
-  // A transaction cannot wait for other nodes.
   auto finish = [&host = call.host, line = call.arguments,
-                 asks_peers = call.connection != nullptr
-                              && !call.client.is_on_cluster_port,
+                 asks_peers = !call.client.is_on_cluster_port,
                  done = std::move(call.done)](reply own) {
     if (!asks_peers || !concerns_peers(line, own))
       return done(std::move(own));
@@ -379,7 +390,8 @@ reply ignore_client_option(redis_call& call) {
 reply client_help(redis_call&) {
   return core::list_subcommands(
     {"CACHING YES|NO", "GETNAME", "GETREDIR", "ID", "INFO", "KILL address",
-     "KILL [ID id] [ADDR address] [TYPE type] [USER user] [SKIPME yes|no]",
+     "KILL [ID id] [ADDR address] [LADDR address] [TYPE type] [USER user] "
+     "[SKIPME yes|no]",
      "LIST [TYPE type | ID id ...]", "REPLY ON|OFF|SKIP",
      "SETINFO LIB-NAME|LIB-VER value", "SETNAME name",
      "TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN|OPTOUT]",

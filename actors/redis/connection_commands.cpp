@@ -36,8 +36,8 @@ void reject_http(redis_call& call) {
   call.done(reply::error("ERR this port serves the Redis protocol, not HTTP"));
 }
 
-void echo(redis_call& call) {
-  call.done(reply::bulk(std::move(call.arguments[1])));
+reply echo(const core::command_call& call) {
+  return reply::bulk(call.arguments[1]);
 }
 
 void ok(redis_call& call) {
@@ -260,14 +260,15 @@ void add_connection_commands(command_rows& out) {
   out.insert(
     out.end(),
     {{"ping", -1, flag::read, ping, std::nullopt, core::no_keys},
-     {"echo", 2, flag::read, echo},
+     {"echo", 2, flag::read, echo, std::nullopt, core::no_keys},
      {"select", 2, flag::exclusive | flag::no_watch | flag::selects, select},
      {"auth", -2, flag::exclusive | flag::no_auth, auth},
      {"hello", -1, flag::exclusive | flag::no_auth, hello},
      {"acl", -2, flag::has_password, acl},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
-     {"wait", 3, flag::exclusive, wait},
-     {"waitaof", 4, flag::exclusive, waitaof},
+     // Both follow the earlier writes, and are allowed in a transaction.
+     {"wait", 3, flag::spans_workers, wait},
+     {"waitaof", 4, flag::spans_workers, waitaof},
      {"reset", 1,
       flag::exclusive | flag::no_auth | flag::no_queue | flag::while_subscribed,
       reset},

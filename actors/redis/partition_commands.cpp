@@ -4,6 +4,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
+#include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
 
@@ -30,9 +31,16 @@ bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
              && !ks.has_slot_rules());
 }
 
+/// StackExchange.Redis can send such a SELECT inside its transactions.
+bool selects_again(const redis_request& x, size_t database) {
+  return x.spec->has(flag::selects)
+         && core::to_integer(x.arguments[1]) == static_cast<int64_t>(database);
+}
+
 /// Returns an error, or nil if the transaction can be atomic.
 reply check_transaction(const std::vector<redis_request>& requests,
-                        const core::keyspace& ks, key_group& keys) {
+                        size_t database, const core::keyspace& ks,
+                        key_group& keys) {
   for (const auto& x : requests) {
     if (goes_to_leader(x, ks)) {
       key_group own{ks};
@@ -45,7 +53,8 @@ reply check_transaction(const std::vector<redis_request>& requests,
           && (x.spec->has(flag::needs_absent_keys)
               || !spans_slots(*x.spec, x.arguments, key_group{ks})))
         return reply::error(cross_slot_error);
-    } else if (x.spec->has(flag::exclusive) || x.spec->keys.first != 0) {
+    } else if ((x.spec->has(flag::exclusive) && !selects_again(x, database))
+               || x.spec->keys.first != 0) {
       return discarded(std::string{x.spec->name}
                        + " cannot be part of a transaction on a linearizable "
                          "keyspace; send it separately");
@@ -249,7 +258,8 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
   auto keys = keyspace.group_keys();
   for (const auto& [key, token] : watched.tokens)
     keys.add(key);
-  if (auto error = check_transaction(requests, ks, keys); error.is_error()) {
+  if (auto error = check_transaction(requests, call.client.database, ks, keys);
+      error.is_error()) {
     call.done(std::move(error));
     return;
   }

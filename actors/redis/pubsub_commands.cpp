@@ -6,6 +6,7 @@
 #include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/subcommands.hpp"
 
 namespace covey::redis {
@@ -15,18 +16,21 @@ namespace {
 using core::channel_kind;
 using core::reply;
 
+constexpr size_t max_channel_prefix_bytes = 1'024;
+constexpr size_t max_wildcard_bytes = 1'024;
 constexpr const char* long_channel
-  = "ERR the channel or pattern exceeds 1,024 bytes: use a shorter name";
+  = "ERR the channel or pattern exceeds 11,264 bytes: use a shorter name";
+constexpr const char* long_pattern
+  = "ERR the pattern exceeds 1,024 bytes from its first wildcard on: use a "
+    "shorter pattern";
 
+/// Notifications and lock libraries name a channel after a key.
 bool is_long_channel(const std::string& name) {
-  return name.size() > core::subscription_table::max_name_bytes;
+  return name.size() > core::long_key_bytes + max_channel_prefix_bytes;
 }
 
-/// The keyspace notifications of a long key have a long channel.
-bool is_key_channel(const std::string& name) {
-  constexpr size_t max_prefix_bytes = 32;
-  return name.rfind("__keyspace@", 0) == 0
-         && name.size() <= max_prefix_bytes + core::long_key_bytes;
+bool is_long_pattern(const std::string& name) {
+  return name.size() - core::fixed_prefix(name).size() > max_wildcard_bytes;
 }
 
 std::string_view selected_keyspace(const redis_call& call) {
@@ -101,9 +105,10 @@ void subscribe(redis_call& call) {
   change_subscriptions(
     call, {call.arguments.begin() + 1, call.arguments.end()},
     [&](const std::string& name) {
-      if (is_long_channel(name)
-          && !(Kind == channel_kind::plain && is_key_channel(name)))
+      if (is_long_channel(name))
         return reply::error(long_channel);
+      if (Kind == channel_kind::pattern && is_long_pattern(name))
+        return reply::error(long_pattern);
       if (!table.add(call.client.id, Kind, name, call.client.rights->user()))
         return out_of_memory(
           "OOM this connection, user or node has too many "
@@ -189,9 +194,7 @@ void pubsub(redis_call& call) {
   auto sees_all = call.client.rights->may().has(core::keyspace_right::read,
                                                 core::all_keyspaces);
   std::string keyspace{sees_all ? std::string_view{} : selected_keyspace(call)};
-  // A transaction cannot wait for other nodes.
-  auto asks_peers
-    = call.connection != nullptr && !call.client.is_on_cluster_port;
+  auto asks_peers = !call.client.is_on_cluster_port;
   call.host.workers().call<reply>(
     port_workers::first,
     [line = std::move(call.arguments), keyspace, asks_peers](redis_host& host,

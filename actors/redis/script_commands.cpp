@@ -6,6 +6,7 @@
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/subcommands.hpp"
 #include "covey/messages/network/digest.hpp"
 
 namespace covey::redis {
@@ -95,10 +96,12 @@ reply script_subcommand(redis_host& host, const std::string& user,
     return find_scripts(host.scripts(), arguments);
   if (name == "kill" && count == 2)
     return reply::error(no_running_script);
+  if (name == "help")
+    return core::list_subcommands(
+      {"EXISTS sha1 [sha1 ...]", "FLUSH [ASYNC|SYNC]", "KILL", "LOAD source"});
   if (name == "load" || name == "exists" || name == "kill")
     return core::wrong_arity("script|" + name);
-  return reply::error("ERR unknown subcommand '" + arguments[1].substr(0, 128)
-                      + "'. Try SCRIPT HELP.");
+  return core::unknown_subcommand(arguments);
 }
 
 void script(redis_call& call) {
@@ -106,18 +109,28 @@ void script(redis_call& call) {
   if (call.connection != nullptr && call.arguments.size() == 2
       && core::lower(call.arguments[1]) == "kill")
     return kill_scripts(call);
-  auto result
-    = script_subcommand(call.host, call.client.rights->user(), call.arguments);
-  if (core::lower(call.arguments[1]) != "flush" || result.is_error()
+  const auto& line = call.arguments;
+  const auto& user = call.client.rights->user();
+  auto name = core::lower(line[1]);
+  // Some clients load a script before each call.
+  auto adds_script
+    = name == "load"
+      && call.host.scripts().find(network::sha1(line.back())) == nullptr;
+  auto result = script_subcommand(call.host, user, line);
+  if ((!adds_script && name != "flush") || result.is_error()
       || call.client.is_on_cluster_port)
     return call.done(std::move(result));
-  if (call.connection == nullptr) {
-    flush_scripts_of_peers(call.host, [] {});
-    return call.done(std::move(result));
-  }
-  flush_scripts_of_peers(call.host, [done = std::move(call.done)] {
-    done(reply::ok());
-  });
+  auto waits = call.connection != nullptr;
+  auto finish = [waits, result, done = call.done] {
+    if (waits)
+      done(result);
+  };
+  if (adds_script)
+    load_script_at_peers(call.host, user, line.back(), std::move(finish));
+  else
+    flush_scripts_of_peers(call.host, std::move(finish));
+  if (!waits)
+    call.done(std::move(result));
 }
 
 } // namespace

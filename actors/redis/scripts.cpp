@@ -84,9 +84,32 @@ reply call_on_value(one_value& x, std::vector<std::string>& arguments,
   return core::execute_command(*command, {arguments, x.state, x.context});
 }
 
+/// PUBSUB. A leader knows the numbers of subscribers, but not the channels.
+reply survey_in_script(const core::database& db,
+                       const std::vector<std::string>& line) {
+  auto part = core::lower(line[1]);
+  if (part != "numsub" && part != "shardnumsub")
+    return reply::error("ERR a script can use PUBSUB only with NUMSUB and "
+                        "SHARDNUMSUB");
+  const auto& context = db.context();
+  auto result = reply::array();
+  for (size_t i = 2; i < line.size(); ++i) {
+    result.items.push_back(reply::bulk(line[i]));
+    result.items.push_back(
+      reply::integer(context.audience == nullptr
+                       ? 0
+                       : context.audience->count_subscribers(
+                         context.keyspace, line[i], part == "shardnumsub")));
+  }
+  return result;
+}
+
 reply call_on_rows(core::database& db, const std::vector<std::string>& line,
                    bool reads_only) {
   const auto* command = redis_commands().find(line.front());
+  if (command != nullptr && command->has(flag::about_pubsub)
+      && command->accepts_count(line.size()))
+    return survey_in_script(db, line);
   if (const auto* error = refusal_in_script(command, line.size(), reads_only))
     return reply::error(error);
   if (!command->runs_on_rows() && command->run == nullptr)

@@ -18,6 +18,12 @@ public:
     auto current = std::atomic_load(&current_);
     return current ? current->count(keyspace, x) : 0;
   }
+  int64_t count_subscribers(uint32_t keyspace, std::string_view channel,
+                            bool is_sharded) override {
+    auto current = std::atomic_load(&current_);
+    return current ? current->count_subscribers(keyspace, channel, is_sharded)
+                   : 0;
+  }
 
 private:
   std::shared_ptr<core::message_audience> current_;

@@ -22,6 +22,13 @@ int64_t known_subscribers::count(uint32_t keyspace,
   return own + count_remote(keyspace, x.channel, x.is_sharded);
 }
 
+int64_t known_subscribers::count_subscribers(uint32_t keyspace,
+                                             std::string_view channel,
+                                             bool is_sharded) {
+  auto own = own_.lock()->count_subscribers(keyspace, channel, is_sharded);
+  return own + remote_.lock()->count_subscribers(keyspace, channel, is_sharded);
+}
+
 cluster_subscribers::cluster_subscribers(redis_host& host,
                                          core::message_bus& bus,
                                          known_subscribers& known)

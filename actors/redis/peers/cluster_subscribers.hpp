@@ -23,6 +23,8 @@ public:
   int64_t count_remote(uint32_t keyspace, std::string_view channel,
                        bool is_sharded);
   int64_t count(uint32_t keyspace, const core::published_message& x) override;
+  int64_t count_subscribers(uint32_t keyspace, std::string_view channel,
+                            bool is_sharded) override;
 
 private:
   guarded<core::subscriber_counts> own_;

@@ -18,6 +18,8 @@ using core::reply;
 constexpr size_t max_wanted_scripts = 64;
 constexpr size_t max_asked_scripts = 1'024;
 constexpr size_t sha_digits = 40;
+/// A connection's commands in flight must not fill the queues of the bus.
+constexpr size_t max_spread_script_bytes = 64 << 10;
 
 void end_function_leases(redis_host& host, std::function<void()> done) {
   host.workers().sum(
@@ -119,6 +121,14 @@ void announce_functions(redis_host& host, std::function<void()> done) {
   });
 }
 
+void load_script_at_peers(redis_host& host, const std::string& user,
+                          const std::string& source,
+                          std::function<void()> done) {
+  if (source.size() > max_spread_script_bytes)
+    return done();
+  tell_peers(host, {"script", "load", user, source}, 0, std::move(done));
+}
+
 void flush_scripts_of_peers(redis_host& host, std::function<void()> done) {
   tell_peers(host, {"script", "flush"}, 0, std::move(done));
 }
@@ -131,6 +141,8 @@ void run_script_query(redis_host& host, const std::vector<std::string>& line,
     });
   if (line[1] == "flush")
     host.scripts().clear();
+  if (line[1] == "load" && line.size() == 4)
+    host.scripts().load(line[2], network::sha1(line[3]), line[3]);
   const auto* known
     = line[1] == "get" ? host.scripts().find(line.back()) : nullptr;
   done(known != nullptr ? reply::array({reply::bulk(*known->source)})

@@ -63,6 +63,11 @@ private:
 
 /// Makes all nodes read their functions again before they next run one.
 void announce_functions(redis_host& host, std::function<void()> done);
+/// Loads a script on the other nodes too, so that it outlives this one. They
+/// fetch a large script only when they need it.
+void load_script_at_peers(redis_host& host, const std::string& user,
+                          const std::string& source,
+                          std::function<void()> done);
 /// Empties the script caches of the other nodes.
 void flush_scripts_of_peers(redis_host& host, std::function<void()> done);
 /// Answers the queries that this file sends to other nodes.

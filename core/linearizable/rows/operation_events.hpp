@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace covey::core {
@@ -21,6 +22,10 @@ public:
   virtual ~message_audience() = default;
 
   virtual int64_t count(uint32_t keyspace, const published_message& x) = 0;
+  /// Those who have subscribed to the channel itself, and not to a pattern.
+  virtual int64_t count_subscribers(uint32_t keyspace, std::string_view channel,
+                                    bool is_sharded)
+    = 0;
 };
 
 /// A key has changed for which clients of that member wait.

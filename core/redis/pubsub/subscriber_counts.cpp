@@ -63,14 +63,18 @@ int64_t subscriber_counts::count_readers(std::string name,
   return result;
 }
 
+int64_t subscriber_counts::count_subscribers(uint32_t keyspace,
+                                             std::string_view channel,
+                                             bool is_sharded) const {
+  auto kind = is_sharded ? channel_kind::shard : channel_kind::plain;
+  return count_readers(subscribed_name(kind, channel), keyspace);
+}
+
 int64_t subscriber_counts::count(uint32_t keyspace, std::string_view channel,
                                  bool is_sharded) const {
   if (empty())
     return 0;
-  auto result = count_readers(
-    subscribed_name(is_sharded ? channel_kind::shard : channel_kind::plain,
-                    channel),
-    keyspace);
+  auto result = count_subscribers(keyspace, channel, is_sharded);
   if (!is_sharded)
     index_.for_each_match(channel, [&](std::string_view pattern) {
       result += count_readers(subscribed_name(channel_kind::pattern, pattern),

@@ -27,6 +27,9 @@ public:
   /// How many deliveries a message has.
   int64_t count(uint32_t keyspace, std::string_view channel,
                 bool is_sharded) const;
+  /// The same without the subscribers of patterns.
+  int64_t count_subscribers(uint32_t keyspace, std::string_view channel,
+                            bool is_sharded) const;
   bool empty() const {
     return groups_.empty();
   }

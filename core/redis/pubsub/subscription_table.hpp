@@ -27,9 +27,6 @@ public:
     const channel_map::value_type* entry = nullptr;
   };
 
-  /// The caller checks this for channels and patterns.
-  static constexpr size_t max_name_bytes = 1'024;
-
   explicit subscription_table(std::unique_ptr<subscription_counter> quota
                               = std::make_unique<subscription_quota>())
     : quota_(std::move(quota)) {}

@@ -23,6 +23,7 @@ KEYSPACES = {
     "lww": {"policy": "lww", "hash-tags": True},
 }
 PUBLISH_SCRIPT = "return redis.call('publish', ARGV[1], 'from a script')"
+ANY_COMMAND = "return redis.call(unpack(ARGV))"
 LIBRARY = "#!lua name=lib\nredis.register_function('one', function() return 1 end)"
 # Opens a connection to the node with this index.
 Connect = Callable[[int], Connection]
@@ -136,6 +137,60 @@ class OneServerTest(ComparisonCase):
             return seen
 
         self.assertEqual(self.compare(scenario)[-1][:3], [":4", ":1", ":4"])
+
+    def test_transactions_and_scripts_see_the_clients_of_all_nodes(self) -> None:
+        def scenario(connect: Connect) -> list[Any]:
+            client, subscriber, victim = (connect(i) for i in range(3))
+            identity = victim.run(["CLIENT", "ID"])[1:]
+            victim.run(["PSUBSCRIBE", "room*"])
+            subscriber.run(["SUBSCRIBE", "room"])
+            subscriber.run(["SSUBSCRIBE", "shard"])
+            wait_until(
+                lambda: client.run(["EVAL", PUBLISH_SCRIPT, 0, "room"]) == ":2"
+                and client.run(["EVAL", ANY_COMMAND, 0, "SPUBLISH", "shard", "x"]) == ":1",
+                WAIT_SECONDS,
+                "the leader counts the subscribers",
+            )
+            surveys = [["PUBSUB", x, "room", "shard"] for x in ("NUMSUB", "SHARDNUMSUB")]
+            seen = [client.run(["EVAL_RO", ANY_COMMAND, 0, *x]) for x in [*surveys, ["ECHO", "x"]]]
+            surveys += [["PUBSUB", "CHANNELS", "roo?"], ["CLIENT", "KILL", "ID", identity]]
+            return seen + client.run_pipeline([["MULTI"], *surveys, ["EXEC"]])
+
+        self.assertEqual(self.compare(scenario)[-1][2:], [[b"room"], ":1"])
+
+    def test_a_client_is_killed_by_its_local_address(self) -> None:
+        def scenario(connect: Connect) -> list[Any]:
+            client, victim = connect(0), connect(1)
+            fields = dict(x.split(b"=") for x in victim.run(["CLIENT", "INFO"]).split())
+            kill = ["CLIENT", "KILL", "ID", fields[b"id"], "LADDR"]
+            return [client.run([*kill, x]) for x in ("127.0.0.1:1", fields[b"laddr"])]
+
+        self.assertEqual(self.compare(scenario), [":0", ":1"])
+
+    def test_a_transaction_may_select_its_own_database_and_wait(self) -> None:
+        def scenario(connect: Connect) -> list[Any]:
+            script = ["EVAL", ANY_COMMAND, 0, "INCR", "n"]
+            block: list[Any] = [script, ["SELECT", self.database], ["INCR", "n"], ["WAIT", 0, 0]]
+            replies = connect(0).run_pipeline([["MULTI"], *block, ["EXEC"]])[-1]
+            # Valkey has no replicas here.
+            return [*replies[:-1], replies[-1][0]]
+
+        self.assertEqual(self.compare(scenario), [":1", "+OK", ":2", ":"])
+
+    def test_a_channel_can_be_named_after_a_long_key(self) -> None:
+        channel = "lock_channel:{" + "u" * 10240 + "}"
+
+        def scenario(connect: Connect) -> list[Any]:
+            publisher, subscriber = connect(0), connect(1)
+            subscriber.run(["SUBSCRIBE", channel])
+            subscriber.run(["PSUBSCRIBE", channel[:-1] + "*"])
+            publisher.run(["PUBLISH", channel, "x"])
+            publisher.run(["EVAL", PUBLISH_SCRIPT, 0, channel])
+            return [subscriber.read()[-2:] for _ in range(4)]
+
+        self.assertEqual(self.compare(scenario)[-1], [channel.encode(), b"from a script"])
+        for words in ["SUBSCRIBE", channel * 2], ["PSUBSCRIBE", "*" + "u" * 1024]:
+            self.assertIn("use a shorter", self.ours(lambda connect: connect(0).run(words)))
 
     def test_a_confirmation_precedes_the_messages(self) -> None:
         def scenario(connect: Connect) -> set[bytes]:
@@ -311,16 +366,46 @@ class ClusterTest(ComparisonCase):
 
     def test_the_other_masters_redirect_to_the_master_of_a_key(self) -> None:
         def scenario(connect: Connect) -> bool:
-            def redirects() -> bool:
+            def redirects(words: list[str], reply: str) -> bool:
                 masters = self.masters(connect)
                 owner = masters.of(b"key")
                 moved = f"-MOVED {slot_of(b'key')} 127.0.0.1:{owner.socket.getpeername()[1]}"
-                expected = ["$-1" if x is owner else moved for x in masters.all]
-                return [x.run(["GET", "key"]) for x in masters.all] == expected
+                expected = [reply if x is owner else moved for x in masters.all]
+                return [x.run(words) for x in masters.all] == expected
 
-            return bool(wait_until(redirects, WAIT_SECONDS, "the masters agree"))
+            cases = [(["GET", "key"], "$-1"), (["SPUBLISH", "key", "x"], ":0")]
+            return all(wait_until(lambda: redirects(*x), WAIT_SECONDS, x[0][0]) for x in cases)
 
         self.assertTrue(self.compare(scenario))
+
+    def test_the_masters_together_report_the_keys_of_a_slot_once(self) -> None:
+        keys, slot = [b"{tag}%d" % i for i in range(5)], slot_of(b"tag")
+
+        def scenario(connect: Connect) -> list[Any]:
+            masters = self.masters(connect)
+            for key in keys + self.keys:
+                masters.run(key, ["SET", key, 1])
+
+            def ask(*words: object) -> list[Any]:
+                return [x.run(["CLUSTER", *words]) for x in masters.all]
+
+            def view() -> list[Any]:
+                return [
+                    sorted(ask("COUNTKEYSINSLOT", slot)),
+                    sorted(sum(ask("GETKEYSINSLOT", slot, 100), [])),
+                    [len(sum(ask("GETKEYSINSLOT", slot, n), [])) for n in (0, 2)],
+                ]
+
+            # A leader may move between two commands.
+            expected = [[":0", ":0", ":5"], keys, [0, 2]]
+            wait_until(lambda: view() == expected, WAIT_SECONDS, "one master has the keys")
+            refused = ask("COUNTKEYSINSLOT", 16384) + ask("GETKEYSINSLOT", 1, -1)
+            refused += ask("REPLICAS", "nobody")
+            return [x[:4] for x in refused] + ask("REPLICAS", ask("MYID")[0])
+
+        expected = self.compare(scenario)
+        for database in 1, 2:
+            self.assertEqual(self.ours(scenario, database), expected)
 
     def test_each_master_counts_its_own_subscribers(self) -> None:
         def scenario(connect: Connect) -> list[Any]:
@@ -372,7 +457,7 @@ class ClusterTest(ComparisonCase):
 
 
 class FailureTest(ProcessTest):
-    def test_a_lost_node_ends_its_subscribers_and_redirects(self) -> None:
+    def test_a_lost_node_ends_its_subscribers_and_redirects_but_not_its_scripts(self) -> None:
         cluster = start_covey(self.addCleanup)
 
         def connect(name: str) -> Connection:
@@ -395,7 +480,13 @@ class FailureTest(ProcessTest):
         wait_for_count("n2", 3)
         orphaned_reader, _ = redirect("n1", "n3")
         _, orphaned_listener = redirect("n3", "n2")
+        script = connect("n3").run(["SCRIPT", "LOAD", "return 7"])
+        # On this port a node does not ask the others for a script.
+        with Connection(cluster["n2"].knobs["redis.cluster-port"]) as master:
+            exists = ["SCRIPT", "EXISTS", script]
+            wait_until(lambda: master.run(exists) == [":1"], WAIT_SECONDS, "n2 has the script")
         cluster["n3"].kill()
+        self.assertEqual(connect("n2").run(["SCRIPT", "EXISTS", script]), [":1"])
         wait_for_count("n2", 1)
         self.assertEqual(orphaned_listener.read()[2], "$-1")
         self.assertRaises(ConnectionResetError, orphaned_reader.read)

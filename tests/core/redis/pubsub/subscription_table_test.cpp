@@ -87,7 +87,7 @@ CAF_TEST(no client or user can take all wildcards) {
 
 CAF_TEST(memory is limited) {
   subscription_table table;
-  std::string name(subscription_table::max_name_bytes, 'x');
+  std::string name(1'024, 'x');
   uint64_t client = 0;
   while (table.add(client, channel_kind::plain, name))
     ++client;
