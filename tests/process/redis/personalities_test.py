@@ -7,12 +7,15 @@ import binascii
 import contextlib
 import hashlib
 import json
+import tempfile
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest, wait_until
 from tests.harness.node import is_listening
+from tests.harness.programs import COVEYD, run_program
 from tests.harness.redis_case import with_redis
 from tests.harness.resp import Connection
 from tests.harness.valkey import WAIT_SECONDS, needs_valkey, start_valkey, start_valkey_cluster
@@ -496,6 +499,23 @@ class FailureTest(ProcessTest):
 
 
 class PortsTest(ProcessTest):
+    def test_the_preset_has_a_cluster_port_and_a_released_file_keeps_its_ports(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "node.conf"
+        file.write_text('[node]\nname = "n1"\ndata-directory = "data"\n[redis]\nport = 7000\n')
+        for options, port in [
+            ("", 17379),
+            ("--preset=redis", 17379),
+            ("--preset=redis,memcached,dynamodb --redis.port=7000", 18000),
+            ("--preset=redis --redis.cluster-port=0", 0),
+            ("--preset=redis,memcached --memcached.port=17379", 0),
+            ("--preset=memcached", 0),
+            (f"--config-file={file}", 0),
+            (f"--config-file={file} --redis.cluster=true", 18000),
+            (f"--config-file={file} --redis.cluster=true --redis.announce-port=7001", 0),
+        ]:
+            dumped = self.done(run_program([COVEYD, *options.split(), "--dump-config"]))
+            self.assertIn(f"cluster-port = {port}", dumped.decode().splitlines(), options)
+
     def test_only_a_configuration_that_asks_for_it_moves_cluster_clients(self) -> None:
         cluster = Cluster(1, {"default": {"policy": "linearizable", "replication": 1}})
         self.own(cluster)
