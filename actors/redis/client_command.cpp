@@ -390,8 +390,8 @@ reply ignore_client_option(redis_call& call) {
 reply client_help(redis_call&) {
   return core::list_subcommands(
     {"CACHING YES|NO", "GETNAME", "GETREDIR", "ID", "INFO", "KILL address",
-     "KILL [ID id] [ADDR address] [LADDR address] [TYPE type] [USER user] "
-     "[SKIPME yes|no]",
+     ("KILL [ID id] [ADDR address] [LADDR address] [TYPE type] [USER user] "
+      "[SKIPME yes|no]"),
      "LIST [TYPE type | ID id ...]", "REPLY ON|OFF|SKIP",
      "SETINFO LIB-NAME|LIB-VER value", "SETNAME name",
      "TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN|OPTOUT]",
