@@ -118,16 +118,18 @@ std::string connection_config(const wiredtiger_options& options) {
         ",recover=on,file_max="
       + std::to_string(options.log_file_mb)
       + "MB),transaction_sync=(enabled=false,method=fsync)"
-        ",checkpoint=(wait="
-      + std::to_string(options.checkpoint_interval_s)
-      + ",log_size=" + std::to_string(options.checkpoint_log_mb)
-      + "MB),statistics=(fast),file_manager=(close_idle_time=600"
+        ",statistics=(fast),file_manager=(close_idle_time=600"
         // The sweep frees the cached pages of dropped commit logs.
         ",close_scan_interval=2)";
   result += std::string{",extensions=["} + wiredtiger_file_system::extension;
   if (options.compressor != compression::none)
     result += ",\"" + extension_path(options.compressor) + '"';
   return result + "]";
+}
+
+std::string checkpoint_config(const wiredtiger_options& options) {
+  return "checkpoint=(wait=" + std::to_string(options.checkpoint_interval_s)
+         + ",log_size=" + std::to_string(options.checkpoint_log_mb) + "MB)";
 }
 
 std::string config_for_tools(const wiredtiger_options& options) {

@@ -23,6 +23,8 @@ uint64_t memtable_limit(const wiredtiger_options& options);
 
 /// For wiredtiger_open. The same string must be given at every open.
 std::string connection_config(const wiredtiger_options& options);
+/// For WT_CONNECTION::reconfigure. It starts the periodic checkpoints.
+std::string checkpoint_config(const wiredtiger_options& options);
 /// For WT_SESSION::create.
 std::string table_config(const wiredtiger_options& options, table_id table);
 

@@ -183,6 +183,12 @@ void wiredtiger_connection::start_serving() {
   // One of WiredTiger's own threads may have panicked while it was opened.
   if (panicked_)
     die("panicked: " + reason(WT_PANIC));
+  // No earlier, because `file_creator::prepare` changes rows of the metadata,
+  // and a checkpoint that conflicts with such a change panics.
+  if (int code = connection_->reconfigure(connection_,
+                                          checkpoint_config(options_).c_str());
+      code != 0)
+    die("cannot start its checkpoints: " + reason(code));
   if (found_no_space())
     return;
   std::lock_guard<std::mutex> lock{mutex_};

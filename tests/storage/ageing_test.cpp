@@ -12,6 +12,7 @@
 #include <fstream>
 #include <random>
 #include <set>
+#include <thread>
 
 namespace ageing_test {
 
@@ -77,6 +78,34 @@ CAF_TEST(one process takes the ids below the highest one in turn) {
   }
   CAF_CHECK_EQUAL(ids.size(), file_creator::max_free_ids + 1);
   CAF_CHECK_LESS(*ids.rbegin(), file_creator::reserving_id);
+}
+
+CAF_TEST(no checkpoint runs while a start may change the ids) {
+  open();
+  close();
+  options.checkpoint_interval_s = 1;
+  failure error;
+  auto connection = wiredtiger_connection::open(options, error);
+  CAF_REQUIRE(connection != nullptr);
+  auto* session = connection->open_session();
+  const std::string uri = "file:new.wt";
+  CAF_REQUIRE_EQUAL(
+    session->create(session, uri.c_str(), "key_format=S,value_format=S"), 0);
+  WT_CURSOR* cursor = nullptr;
+  CAF_REQUIRE_EQUAL(
+    session->open_cursor(session, uri.c_str(), nullptr, nullptr, &cursor), 0);
+  cursor->set_key(cursor, "key");
+  cursor->set_value(cursor, "value");
+  CAF_REQUIRE_EQUAL(cursor->insert(cursor), 0);
+  auto has_checkpoint = [&] {
+    std::string config;
+    CAF_REQUIRE_EQUAL(read_metadata(session, uri, config), 0);
+    return config.find("WiredTigerCheckpoint") != std::string::npos;
+  };
+  std::this_thread::sleep_for(std::chrono::seconds{2});
+  CAF_CHECK(!has_checkpoint());
+  connection->start_serving();
+  wait_until(has_checkpoint);
 }
 
 CAF_TEST(an aged store gets its ids back and keeps its rows) {
