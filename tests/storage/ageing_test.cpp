@@ -105,7 +105,7 @@ CAF_TEST(no checkpoint runs while a start may change the ids) {
   std::this_thread::sleep_for(std::chrono::seconds{2});
   CAF_CHECK(!has_checkpoint());
   connection->start_serving();
-  wait_until(has_checkpoint);
+  await(has_checkpoint);
 }
 
 CAF_TEST(an aged store gets its ids back and keeps its rows) {
