@@ -178,17 +178,20 @@ wiredtiger_connection::~wiredtiger_connection() {
         true);
 }
 
+failure wiredtiger_connection::start_checkpoints() {
+  int code = connection_->reconfigure(connection_,
+                                      checkpoint_config(options_).c_str());
+  if (code == 0 && !panicked_)
+    return {};
+  return explain("the store in " + options_.directory + " cannot be opened",
+                 code != 0 ? code : WT_PANIC);
+}
+
 void wiredtiger_connection::start_serving() {
   serving_ = true;
   // One of WiredTiger's own threads may have panicked while it was opened.
   if (panicked_)
     die("panicked: " + reason(WT_PANIC));
-  // No earlier, because `file_creator::prepare` changes rows of the metadata,
-  // and a checkpoint that conflicts with such a change panics.
-  if (int code = connection_->reconfigure(connection_,
-                                          checkpoint_config(options_).c_str());
-      code != 0)
-    die("cannot start its checkpoints: " + reason(code));
   if (found_no_space())
     return;
   std::lock_guard<std::mutex> lock{mutex_};

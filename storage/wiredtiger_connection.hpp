@@ -31,9 +31,11 @@ public:
   wiredtiger_connection(const wiredtiger_connection&) = delete;
   wiredtiger_connection& operator=(const wiredtiger_connection&) = delete;
 
-  /// Starts the periodic checkpoints. From here on a panic ends the process.
-  /// Before, while the store is being opened, it is an error that names the
-  /// reason.
+  /// Starts the periodic checkpoints. Call it after `files.prepare`, because a
+  /// checkpoint panics if it conflicts with that change of the metadata.
+  failure start_checkpoints();
+  /// From here on a panic ends the process. Before, while the store is being
+  /// opened, it is an error that names the reason.
   void start_serving();
   bool panicked() const;
   /// While opening: the first complaint was that the disk is full.

@@ -112,6 +112,8 @@ public:
       return error;
     if (state == store_state::created)
       checkpoint();
+    if (error = connection_->start_checkpoints(); !error.empty())
+      return error;
     if (!options_.fsync)
       syncer_ = std::thread{[this] {
         sync_now_and_then();

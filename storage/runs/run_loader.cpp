@@ -14,6 +14,12 @@ std::unique_ptr<run_loader> run_loader::open(const wiredtiger_options& options,
   auto connection = wiredtiger_connection::open(options, error);
   if (!connection)
     return nullptr;
+  if (error = connection->start_checkpoints(); !error.empty()) {
+    // Closing it might hang, and its threads still run: leave it in memory.
+    if (connection->panicked())
+      static_cast<void>(connection.release());
+    return nullptr;
+  }
   connection->start_serving();
   return std::unique_ptr<run_loader>{
     new run_loader(options, std::move(connection))};

@@ -104,7 +104,7 @@ CAF_TEST(no checkpoint runs while a start may change the ids) {
   };
   std::this_thread::sleep_for(std::chrono::seconds{2});
   CAF_CHECK(!has_checkpoint());
-  connection->start_serving();
+  CAF_REQUIRE(connection->start_checkpoints().empty());
   await(has_checkpoint);
 }
 
