@@ -71,8 +71,12 @@ class Refusals(FaultCase):
             store = Store(self.directory, limits={resource.RLIMIT_NOFILE: files})
             if store.greeting == "opened":
                 store.kill()
+            elif store.greeting is None:
+                # One of WiredTiger's own threads met the limit first, and panicked.
+                self.assertEqual(store.wait(), 70, store.lines)
+                self.assertIn("Too many open files", "\n".join(store.lines))
             else:
-                self.assertRegex(store.greeting or "", "^error: mend: .*ulimit -n")
+                self.assertRegex(store.greeting, "^error: mend: .*ulimit -n")
                 self.assertEqual(store.wait(), 1)
         store = self.open()
         self.assertEqual(store.ask("count 0"), "4000")
