@@ -131,6 +131,7 @@ void redact(wire::StatusReply& reply, const core::permissions& may) {
   reply.clear_scaling();
   reply.clear_partitions();
   reply.clear_balance();
+  reply.clear_triggers();
 }
 
 void redact_tables(wire::StatusReply& reply, const caller& by) {

@@ -8,6 +8,7 @@
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/member_changes.hpp"
+#include "covey/messages/status/trigger_reports.hpp"
 
 #include <algorithm>
 #include <map>
@@ -274,6 +275,18 @@ void report_backups(const node_context& node, wire::StatusReply& out) {
   points.set_stopped(record->points().stopped());
 }
 
+void report_triggers(const node_context& node, const core::epoch& epoch,
+                     wire::StatusReply& out) {
+  auto known = node.cluster.backup.lock()->triggers();
+  for (const auto& x : known)
+    if (!x.removed() && epoch.find_keyspace(x.keyspace()) != nullptr)
+      *out.add_triggers() = trigger_at(x, node.date_us() / 1000);
+  auto& rows = *out.mutable_triggers();
+  std::sort(rows.pointer_begin(), rows.pointer_end(), [](auto* x, auto* y) {
+    return std::tie(x->table(), x->name()) < std::tie(y->table(), y->name());
+  });
+}
+
 } // namespace
 
 wire::StatusReply status_report(const cluster_snapshot& cluster,
@@ -289,6 +302,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   out.set_run(node.run);
   out.set_clock_us(node.date_us());
   report_backups(node, out);
+  report_triggers(node, epoch, out);
   report_members(cluster, out);
   report_keyspaces(epoch, cluster.node.cluster.meters, out);
   report_partitions(cluster, out);

@@ -82,6 +82,13 @@ public:
   void set_archive(std::function<core::dynamodb::archive_state()> x) {
     archive_ = std::move(x);
   }
+  bool report_trigger(const core::dynamodb::trigger_report& x) override {
+    return trigger_inbox_ && trigger_inbox_(x);
+  }
+  void set_trigger_inbox(
+    std::function<bool(const core::dynamodb::trigger_report&)> x) {
+    trigger_inbox_ = std::move(x);
+  }
   void set_encrypted_disks(bool x) {
     has_encrypted_disks_ = x;
   }
@@ -100,6 +107,7 @@ private:
   std::function<uint64_t()> now_us_;
   std::shared_ptr<change_counters> changes_;
   std::function<core::dynamodb::archive_state()> archive_;
+  std::function<bool(const core::dynamodb::trigger_report&)> trigger_inbox_;
   core::feature_set features_;
   bool has_encrypted_disks_ = false;
 };

@@ -188,6 +188,8 @@ struct cluster_signals {
   version_signals version;
   /// Written by: the surveyor.
   guarded<wire::BackupRecord> backup;
+  /// Written by: the DynamoDB port. The surveyor moves them into `backup`.
+  guarded<google::protobuf::RepeatedPtrField<wire::TriggerStatus>> new_triggers;
   event_log events;
   /// Warnings and errors of the log. Separate, so that they displace no event.
   event_log warnings;

@@ -93,6 +93,7 @@ void backup_register::record(wire::BackupRecord x,
 }
 
 void backup_register::merge(const wire::BackupRecord& x) {
+  adopt_triggers(x.triggers());
   auto has_older_id
     = x.cluster_id() != 0
       && (last_.cluster_id() == 0 || x.cluster_id() < last_.cluster_id());
@@ -100,16 +101,21 @@ void backup_register::merge(const wire::BackupRecord& x) {
     return;
   auto next = x.version() > last_.version() ? x : last_;
   next.set_cluster_id((has_older_id ? x : last_).cluster_id());
+  *next.mutable_triggers() = last_.triggers();
   adopt(next);
   save([](bool) {});
 }
 
 void backup_register::send_to(core::member_index peer) const {
-  if (last_.version() != 0 || last_.cluster_id() != 0)
+  if (last_.version() != 0 || last_.cluster_id() != 0
+      || !last_.triggers().empty())
     peers_.send(peer, frame_kind::last_backup, last_.SerializeAsString());
 }
 
 void backup_register::tick(uint64_t now_ms) {
+  trigger_reports reported;
+  node_->cluster.new_triggers.lock()->Swap(&reported);
+  adopt_triggers(reported);
   if (owes_cluster_id()) {
     choose_cluster_id();
     save([](bool) {});
@@ -137,6 +143,17 @@ void backup_register::adopt(const wire::BackupRecord& x) {
   peers_.broadcast(frame_kind::last_backup, x.SerializeAsString());
 }
 
+void backup_register::adopt_triggers(const trigger_reports& news) {
+  wire::BackupRecord changes;
+  *changes.mutable_triggers() = merge_triggers(news, *last_.mutable_triggers());
+  if (changes.triggers().empty())
+    return;
+  merge_triggers(changes.triggers(),
+                 *node_->cluster.backup.lock()->mutable_triggers());
+  is_saved_ = false;
+  peers_.broadcast(frame_kind::last_backup, changes.SerializeAsString());
+}
+
 void backup_register::load() {
   peers_.self->request(rows_, backup_row_timeout, kept_rows_query{{backup_row}})
     .then(
@@ -152,8 +169,10 @@ void backup_register::load() {
 }
 
 void backup_register::save(const std::function<void(bool)>& done) {
+  // A report that arrives during the write needs another one.
+  is_saved_ = true;
   auto finish = [this, done](bool written) {
-    is_saved_ = written;
+    is_saved_ = is_saved_ && written;
     done(written);
   };
   peers_.self

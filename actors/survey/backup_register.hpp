@@ -1,9 +1,10 @@
-// The record of the cluster's last backup.
+// The record of the cluster's last backup, and of its triggers' reports.
 
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/survey/peer_surveyors.hpp"
+#include "covey/messages/status/trigger_reports.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -11,7 +12,8 @@
 namespace covey {
 
 /// Every member stores the record with the highest version, and sends it to its
-/// peers when it changes and when a link comes up.
+/// peers when it changes and when a link comes up. The reports of triggers have
+/// many writers, so each is merged by its own version.
 class backup_register {
 public:
   backup_register(const peer_surveyors& peers, node_context_ptr node,
@@ -25,8 +27,8 @@ public:
   /// Adopts a peer's record if it is newer.
   void merge(const wire::BackupRecord& x);
   void send_to(core::member_index peer) const;
-  /// Reads the stored record, repeats a read or a write that has failed, and
-  /// gives a new or upgraded cluster its ID.
+  /// Reads the stored record, repeats a read or a write that has failed, takes
+  /// the reports of triggers, and gives a new or upgraded cluster its ID.
   void tick(uint64_t now_ms);
 
 private:
@@ -36,6 +38,8 @@ private:
   /// `last_` with the changes of the request.
   wire::BackupRecord changed_by(wire::BackupRecord x) const;
   void adopt(const wire::BackupRecord& x);
+  /// A later tick stores them, so that many reports share one write.
+  void adopt_triggers(const trigger_reports& news);
   void load();
   void save(const std::function<void(bool)>& done);
 

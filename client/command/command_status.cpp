@@ -13,6 +13,7 @@
 #include "covey/client/common/table.hpp"
 #include "covey/client/common/unused_databases.hpp"
 #include "covey/core/cluster/gossip/member_condition.hpp"
+#include "covey/messages/status/trigger_reports.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
@@ -97,6 +98,9 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     if (x.name() == "backup.failing" && value != 0)
       result.push_back("the archiver or standby reports an error" + advice);
   }
+  for (const auto& x : s.triggers())
+    if (auto trouble = trigger_trouble(x); !trouble.empty())
+      result.push_back("the " + trouble + "; see the log of 'covey trigger'");
   if (auto upgrade = upgrade_of(s); upgrade.unfinished())
     result.push_back("the upgrade is not finished: "
                      + upgrade_advice(upgrade, '\''));

@@ -6,6 +6,7 @@
 #include "covey/core/base/printable.hpp"
 #include "covey/core/dynamodb/api/cors.hpp"
 #include "covey/runtime/dynamodb/table_gate.hpp"
+#include "covey/runtime/dynamodb/trigger_inbox.hpp"
 #include "covey/runtime/port_opening.hpp"
 
 namespace covey::runtime {
@@ -49,6 +50,9 @@ public:
     store_.set_encrypted_disks(settings.encrypted_disks);
     store_.set_archive([&node, name = settings.keyspace] {
       return archive_state_of(node.cluster.backup.lock()->points(), name);
+    });
+    store_.set_trigger_inbox([&node, name = settings.keyspace](const auto& x) {
+      return post_trigger_report(node, name, x);
     });
     context_.allowed_origins = settings.allowed_origins;
     context_.count_operation

@@ -16,7 +16,8 @@ std::string dynamodb_operations_reference() {
          + reference_row("Tables", api::table_operations(), name)
          + reference_row("Backups", api::backup_operations(), name)
          + reference_row("Restores", api::restore_operations(), name)
-         + reference_row("Streams", api::stream_operations(), name);
+         + reference_row("Streams", api::stream_operations(), name)
+         + reference_row("Triggers", api::trigger_operations(), name);
 }
 
 } // namespace covey::runtime

@@ -5,6 +5,7 @@
 #include "covey/messages/status/change_obstacles.hpp"
 #include "covey/messages/status/data_centres.hpp"
 #include "covey/messages/status/partition_geography.hpp"
+#include "covey/messages/status/trigger_reports.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 #include "covey/runtime/http/idle_databases.hpp"
 
@@ -444,6 +445,17 @@ void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
        "dynamodb.md#limit-a-table"});
 }
 
+void find_in_triggers(const wire::StatusReply& status, cluster_health& out) {
+  for (const auto& x : status.triggers())
+    if (auto trouble = trigger_trouble(x); !trouble.empty())
+      out.findings.push_back(
+        {severity::warning, "The " + trouble,
+         "Read the log of the service that runs `covey trigger`. If the "
+         "trigger is retired, run `covey trigger "
+           + x.table() + " --name " + x.name() + " --remove`.",
+         "triggers.md#monitor-a-trigger"});
+}
+
 void find_in_backups(const cluster_survey& survey, cluster_health& out) {
   if (const auto& x = survey.last_backup.points(); x.deadline_ms() != 0) {
     auto is_overdue = x.deadline_ms() < survey.status.clock_us() / 1000;
@@ -484,6 +496,7 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   find_in_changes(survey, result);
   find_in_keyspaces(survey.status, result);
   find_in_tables(survey.status, result);
+  find_in_triggers(survey.status, result);
   find_in_backups(survey, result);
   find_standbys(survey.status, result);
   find_unfinished_upgrade(survey.status.upgrade(), result);

@@ -127,6 +127,20 @@ json backup_json(const wire::BackupRecord& x) {
           {"incremental", x.incremental()}};
 }
 
+json triggers_json(const wire::StatusReply& status) {
+  auto result = json::array();
+  for (const auto& x : status.triggers())
+    result.push_back({{"keyspace", x.keyspace()},
+                      {"table", x.table()},
+                      {"name", x.name()},
+                      {"running", !x.silent()},
+                      {"lag_ms", x.lag_ms()},
+                      {"delivered", x.delivered()},
+                      {"set_aside", x.set_aside()},
+                      {"problem", x.problem()}});
+  return result;
+}
+
 json overview_json(const cluster_survey& survey) {
   const auto& status = survey.status;
   auto health = health_of_cluster(survey);
@@ -153,6 +167,7 @@ json overview_json(const cluster_survey& survey) {
           {"joins_held", status.joins_held()},
           {"events", events_json(survey)},
           {"last_hour", last_hour_json(survey)},
+          {"triggers", triggers_json(status)},
           {"backup", backup_json(survey.last_backup)},
           {"oldest_point_ms", survey.last_backup.points().oldest_ms()},
           {"newest_point_ms", survey.last_backup.points().newest_ms()}};

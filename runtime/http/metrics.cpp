@@ -69,6 +69,17 @@ constexpr metric_family derived_metrics[] = {
    "Its rate quota, or 0."},
   {"table_quota_rejections_total", "counter", "keyspace,table,quota",
    "As for a keyspace."},
+  {"trigger_lag_seconds", "gauge", "keyspace,table,trigger",
+   "Age of the oldest stream record that `covey trigger` has not delivered. It "
+   "keeps growing while no copy of the trigger runs."},
+  {"trigger_up", "gauge", "keyspace,table,trigger",
+   "1 if the trigger has reported within 30 s, otherwise 0."},
+  {"trigger_failing", "gauge", "keyspace,table,trigger",
+   "1 if its last report has an error, otherwise 0."},
+  {"trigger_delivered_records_total", "counter", "keyspace,table,trigger",
+   "Records that it has delivered since it was created."},
+  {"trigger_set_aside_records_total", "counter", "keyspace,table,trigger",
+   "Records that it has set aside since it was created."},
   {"balancing_paused", "gauge", "",
    "1 after `covey balance pause`, otherwise 0."},
   {"keyspace_leaders", "gauge", "keyspace,data_centre",
@@ -264,6 +275,23 @@ void add_keyspaces(const wire::StatusReply& status, exposition& out) {
     add_usage("table_",
               label("keyspace", x.keyspace()) + ',' + label("table", x.name()),
               x, out);
+}
+
+void add_triggers(const wire::StatusReply& status, exposition& out) {
+  for (const auto& x : status.triggers()) {
+    auto labels = label("keyspace", x.keyspace()) + ','
+                  + label("table", x.table()) + ','
+                  + label("trigger", x.name());
+    auto add = [&](const char* metric, uint64_t value,
+                   statistic_unit unit = statistic_units::number) {
+      out.add(derived_metric(metric), labels, number(value, unit));
+    };
+    add("trigger_lag_seconds", x.lag_ms(), statistic_units::milliseconds);
+    add("trigger_up", x.silent() ? 0 : 1);
+    add("trigger_failing", x.problem().empty() ? 0 : 1);
+    add("trigger_delivered_records_total", x.delivered());
+    add("trigger_set_aside_records_total", x.set_aside());
+  }
 }
 
 /// Of the partitions of one keyspace that a node leads.
@@ -546,6 +574,7 @@ std::string metrics_text(const wire::StatusReply& status,
   add_overview(status, out);
   add_data_centres(status, out);
   add_keyspaces(status, out);
+  add_triggers(status, out);
   add_leaders(status, out);
   add_top_partitions(status, "partition_cost_ratio",
                      &wire::PartitionStatus::cost_us,

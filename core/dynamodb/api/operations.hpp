@@ -17,5 +17,7 @@ std::vector<named_operation> restore_operations();
 /// Their target begins with DynamoDBStreams_20120810.
 std::vector<named_operation> stream_operations();
 std::vector<named_operation> partiql_operations();
+/// Only covey has them.
+std::vector<named_operation> trigger_operations();
 
 } // namespace covey::core::dynamodb

@@ -6,6 +6,7 @@
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
+#include "covey/core/dynamodb/gateway/trigger_report.hpp"
 
 #include <functional>
 #include <string>
@@ -91,6 +92,10 @@ public:
   /// Whether the operator has declared the volumes encrypted.
   virtual bool has_encrypted_disks() const = 0;
   virtual archive_state archive() const = 0;
+  /// Passes the report to all members. False if they list too many triggers.
+  virtual bool report_trigger(const trigger_report&) {
+    return false;
+  }
 };
 
 } // namespace covey::core::dynamodb

@@ -263,6 +263,14 @@ function show_tables(cluster, top) {
   at("table-count").parentElement.hidden = !all.length;
 }
 
+function show_triggers(cluster) {
+  const state = x => titled(x.problem, !x.running ? span("dot warning", "not running") : x.problem ? span("dot warning", "failing") : span("dot good", "running"));
+  fill("triggers", [["Table", x => short_name(x.table)], ["Trigger", x => short_name(x.name)], ["State", state],
+    ["Lag", x => seconds(x.lag_ms / 1000), "number"], ["Delivered", x => count(x.delivered), "number"],
+    ["Set aside", x => span(x.set_aside ? "warning" : "soft", count(x.set_aside)), "number"]], cluster.triggers, "No triggers.");
+  at("triggers").closest("section").hidden = !cluster.triggers.length;
+}
+
 function show_last_hour(cluster) {
   const {period_ms: step_ms, rows} = cluster.last_hour;
   const periods = rows.map(([end_ms, requests, errors, execution_us, waiting_us, p99_us]) =>
@@ -316,6 +324,7 @@ function show_overview({overview: cluster, viewer}) {
   show_top(viewer.top);
   show_keyspaces(cluster);
   show_tables(cluster, viewer.top);
+  show_triggers(cluster);
   const chip = m => {
     const {text, style} = member_state(m);
     return titled(m.address, span("dot " + style, text === "up" ? m.name : `${m.name}: ${text}`));
