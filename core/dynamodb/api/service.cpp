@@ -30,7 +30,7 @@ map_of(std::initializer_list<std::vector<named_operation>> lists) {
 const named_operation* find_operation(std::string_view target) {
   static const auto of_tables
     = map_of({item_operations(), table_operations(), partiql_operations(),
-              backup_operations(), restore_operations()});
+              backup_operations(), restore_operations(), trigger_operations()});
   static const auto of_streams = map_of({stream_operations()});
   auto prefix = target.substr(0, target.find('.') + 1);
   const auto& all = prefix == table_target ? of_tables : of_streams;
