@@ -55,6 +55,39 @@ void read_table_usage(byte_reader& in, keyspace_usage& row) {
   }
 }
 
+/// `Count` is a `data_count`, which may be const.
+template <class Count, class Visit>
+void for_each_table_size(Count& count, Visit visit) {
+  for (auto& partition : count.partitions)
+    if (partition.tables)
+      for (auto& table : *partition.tables)
+        visit(table);
+  for (auto& table : count.tables)
+    visit(table);
+}
+
+void write_part_sizes(byte_writer& out, const data_count& count) {
+  for_each_table_size(count, [&out](const table_size& table) {
+    out.varint(table.parts.size());
+    for (const auto& x : table.parts)
+      for (auto number : {uint64_t{x.part}, x.items, x.bytes})
+        out.varint(number);
+  });
+}
+
+void read_part_sizes(byte_reader& in, data_count& count) {
+  for_each_table_size(count, [&in](table_size& table) {
+    // Release 0.5.0 reports only whole tables.
+    if (in.remaining() == 0) {
+      table.parts = {{0, table.items, table.bytes}};
+      return;
+    }
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      table.parts.push_back(
+        {static_cast<uint32_t>(in.varint()), in.varint(), in.varint()});
+  });
+}
+
 void write_claims(byte_writer& out, const data_count& x) {
   out.varint(x.claims.size());
   for (const auto& [partition, claim] : x.claims) {
@@ -116,6 +149,8 @@ std::string encode_usage(const usage_list& x) {
     write_table_usage(out, row);
   for (const auto& row : x)
     write_claims(out, row.data);
+  for (const auto& row : x)
+    write_part_sizes(out, row.data);
   return result;
 }
 
@@ -146,6 +181,8 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
   if (in.ok() && in.remaining() > 0)
     for (auto& row : result)
       read_claims(in, row.data);
+  for (auto& row : result)
+    read_part_sizes(in, row.data);
   if (!in.ok())
     return std::nullopt;
   return result;

@@ -13,6 +13,14 @@
 
 namespace covey::core {
 
+/// The items of a DynamoDB table, which are its part 0, or the entries of one
+/// of its indexes. The bytes are their sizes as DynamoDB defines them.
+struct part_size {
+  uint32_t part = 0;
+  uint64_t items = 0;
+  uint64_t bytes = 0;
+};
+
 /// Of a DynamoDB table. The bytes include its indexes and streams.
 struct table_size {
   uint32_t id = 0;
@@ -20,6 +28,8 @@ struct table_size {
   uint64_t bytes = 0;
   /// Of all partitions, only the one with the catalog knows it.
   std::string name{};
+  /// Without those that are empty.
+  std::vector<part_size> parts{};
 };
 
 /// As in `keyspace_usage`.

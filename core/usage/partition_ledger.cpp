@@ -53,6 +53,10 @@ partition_ledger::partition_ledger(row_reader& table)
     if (in.u8() != 0)
       *x = tally{number(), number(), number(), table_tally{in}};
   cursor_ = in.bytes();
+  // Release 0.5.0 ends here, so its ledger is counted again if it has tables.
+  for (auto* x : {&count_, &scanned_})
+    if (*x)
+      (*x)->tables.read_parts(in);
   if (!in.done() || table.failed())
     count_ = scanned_ = std::nullopt;
 }
@@ -73,6 +77,9 @@ std::string partition_ledger::encode() const {
   write(count_);
   write(scanned_);
   out.bytes(cursor_);
+  for (const auto* x : {&count_, &scanned_})
+    if (*x)
+      (*x)->tables.write_parts(out);
   return result;
 }
 

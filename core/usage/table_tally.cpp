@@ -11,6 +11,8 @@ namespace {
 /// Four times the limit of tables, because deleted ones keep their streams.
 constexpr size_t max_tallied_tables = 10'000;
 constexpr size_t table_id_digits = 5;
+/// Of one table, which has at most 25 indexes besides those being deleted.
+constexpr size_t max_tallied_parts = 256;
 constexpr std::string_view table_name_prefix = "{\xff}n";
 constexpr std::string_view table_record_prefix = "{\xff}i";
 
@@ -31,11 +33,33 @@ std::optional<uint32_t> table_id_after(std::string_view prefix,
   return static_cast<uint32_t>(result);
 }
 
-bool is_key_of_table_item(std::string_view key) {
-  constexpr std::string_view part_zero = "\x80\x80\x80";
+/// 0 for an item, and the index's part for an index entry.
+std::optional<uint32_t> part_of_table_key(std::string_view key) {
   constexpr size_t group_bytes = 28;
-  return key.size() > group_bytes && key[group_bytes] == 1
-         && key.substr(1 + table_id_digits, part_zero.size()) == part_zero;
+  constexpr size_t part_digits = 3;
+  if (key.size() <= group_bytes)
+    return std::nullopt;
+  auto is_local_entry = key[group_bytes] == 2;
+  if (key[group_bytes] != 1 && !is_local_entry)
+    return std::nullopt;
+  uint32_t result = 0;
+  for (auto x : key.substr(
+         is_local_entry ? group_bytes + 1 : 1 + table_id_digits, part_digits))
+    result = result << 7 | (static_cast<uint8_t>(x) & 0x7fU);
+  return result;
+}
+
+/// The size that precedes the attributes of an item or index entry.
+int64_t item_size_in_head(std::string_view head) {
+  std::string_view value;
+  if (!decode_head(head, value))
+    return 0;
+  byte_reader in{value};
+  in.u8();
+  in.varint();
+  in.varint();
+  // Other ports can store any value.
+  return static_cast<int64_t>(std::min<uint64_t>(in.varint(), UINT32_MAX));
 }
 
 /// Other ports can store any key, and a name is shown to operators.
@@ -68,11 +92,34 @@ void table_tally::write(byte_writer& out) const {
   }
 }
 
+void table_tally::read_parts(byte_reader& in) {
+  for (auto& [id, x] : tables_)
+    for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+      auto& sums = x.parts[static_cast<uint32_t>(in.varint())];
+      sums = {static_cast<int64_t>(in.varint()),
+              static_cast<int64_t>(in.varint())};
+    }
+}
+
+void table_tally::write_parts(byte_writer& out) const {
+  for (const auto& [id, x] : tables_) {
+    out.varint(x.parts.size());
+    for (const auto& [part, sums] : x.parts)
+      for (auto number : {int64_t{part}, sums.items, sums.bytes})
+        out.varint(static_cast<uint64_t>(number));
+  }
+}
+
 void table_tally::add_head(std::string_view key, std::string_view head,
                            int64_t bytes) {
   int64_t sign = bytes < 0 ? -1 : 1;
-  if (auto table = table_id_after("{", key))
-    return add(*table, {sign, is_key_of_table_item(key) ? sign : 0, bytes});
+  if (auto table = table_id_after("{", key)) {
+    auto part = part_of_table_key(key);
+    add(*table, {sign, part == 0U ? sign : 0, bytes});
+    if (part)
+      add_to_part(*table, *part, {sign, sign * item_size_in_head(head)});
+    return;
+  }
   std::string_view record_key;
   if (key.rfind(table_name_prefix, 0) != 0 || !decode_head(head, record_key))
     return;
@@ -101,6 +148,17 @@ void table_tally::add(uint32_t table, const entry& change) {
     tables_.erase(i);
 }
 
+void table_tally::add_to_part(uint32_t table, uint32_t part, part_sums change) {
+  auto found = tables_.find(table);
+  if (found == tables_.end())
+    return;
+  auto& parts = found->second.parts;
+  auto& x = parts[part];
+  x = {x.items + change.items, std::max<int64_t>(x.bytes + change.bytes, 0)};
+  if (x.items <= 0 || parts.size() > max_tallied_parts)
+    parts.erase(part);
+}
+
 std::vector<table_size> table_tally::sizes(uint64_t keys) const {
   std::vector<table_size> result;
   result.reserve(tables_.size());
@@ -108,10 +166,14 @@ std::vector<table_size> table_tally::sizes(uint64_t keys) const {
     auto heads = static_cast<uint64_t>(x.heads);
     auto own = std::min(heads, keys);
     keys -= own;
-    result.push_back(
-      {id, std::min(static_cast<uint64_t>(x.items), own),
-       own == 0 ? 0 : share_of(static_cast<uint64_t>(x.bytes), own, heads),
-       x.name});
+    auto own_share = [own, heads](int64_t sum) {
+      return own == 0 ? 0 : share_of(static_cast<uint64_t>(sum), own, heads);
+    };
+    result.push_back({id, std::min(static_cast<uint64_t>(x.items), own),
+                      own_share(x.bytes), x.name});
+    for (const auto& [part, sums] : x.parts)
+      result.back().parts.push_back(
+        {part, own_share(sums.items), own_share(sums.bytes)});
   }
   return result;
 }

@@ -16,6 +16,9 @@ public:
   table_tally() = default;
   explicit table_tally(byte_reader& in);
   void write(byte_writer& out) const;
+  /// The sums for each index are stored apart from the rest, after it.
+  void read_parts(byte_reader& in);
+  void write_parts(byte_writer& out) const;
 
   // Both take the user's key, and the size of its row, which is negative if the
   // row is removed. They ignore keys that belong to no table.
@@ -27,6 +30,10 @@ public:
   std::vector<table_size> sizes(uint64_t keys) const;
 
 private:
+  struct part_sums {
+    int64_t items = 0;
+    int64_t bytes = 0;
+  };
   struct entry {
     int64_t heads = 0;
     int64_t items = 0;
@@ -34,9 +41,11 @@ private:
     /// More than one while FLUSHDB's rows await deletion.
     int64_t name_rows = 0;
     std::string name{};
+    std::map<uint32_t, part_sums> parts{};
   };
 
   void add(uint32_t table, const entry& change);
+  void add_to_part(uint32_t table, uint32_t part, part_sums change);
 
   std::map<uint32_t, entry> tables_;
 };

@@ -57,6 +57,15 @@ const partition_size* median_replica(replica_sizes sizes) {
   return sizes.empty() ? nullptr : sizes[(sizes.size() - 1) / 2];
 }
 
+void add_part_size(const part_size& x, std::vector<part_size>& sums) {
+  auto i = std::find_if(sums.begin(), sums.end(), [&x](const part_size& sum) {
+    return sum.part == x.part;
+  });
+  auto& sum = i != sums.end() ? *i : sums.emplace_back(part_size{x.part});
+  sum.items += x.items;
+  sum.bytes += x.bytes;
+}
+
 /// `replicas` is by partition. Empty if only older releases report one of them.
 std::vector<table_size>
 total_of_tables(const keyspace& ks,
@@ -76,6 +85,8 @@ total_of_tables(const keyspace& ks,
       sum.id = x.id;
       sum.items += x.items;
       sum.bytes += x.bytes;
+      for (const auto& part : x.parts)
+        add_part_size(part, sum.parts);
       // The source of a split may still have an outdated copy of the catalog.
       if (partition == catalog)
         sum.name = x.name;

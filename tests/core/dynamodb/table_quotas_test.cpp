@@ -156,6 +156,10 @@ CAF_TEST(the tally knows the keys of tables) {
   CAF_REQUIRE_EQUAL(sizes.size(), 1U);
   CAF_CHECK(sizes[0].id == schema.id && sizes[0].name == "Orders");
   CAF_CHECK(sizes[0].items == 1 && sizes[0].bytes == 50);
+  CAF_REQUIRE_EQUAL(sizes[0].parts.size(), 3U);
+  for (uint32_t part = 0; part < 3; ++part)
+    CAF_CHECK(sizes[0].parts[part].part == part
+              && sizes[0].parts[part].items == 1);
 }
 
 } // namespace table_quotas_test

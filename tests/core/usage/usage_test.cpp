@@ -371,6 +371,19 @@ CAF_TEST(tables have totals although older members do not report them) {
   CAF_CHECK_EQUAL(held.update({9, 900}, 1000).tables.size(), 1U);
 }
 
+CAF_TEST(a report of the last release counts a table as its items) {
+  keyspace_usage row;
+  row.data.tables = {{1, 2, 30, "Orders", {{0, 2, 10}, {4, 1, 5}}}};
+  auto bytes = encode_usage({row});
+  auto parts_in = [](std::string_view report) {
+    return decode_usage(report).value().at(0).data.tables.at(0).parts;
+  };
+  CAF_CHECK_EQUAL(parts_in(bytes).at(1).bytes, 5U);
+  // Without the claims and the parts.
+  auto old = parts_in(bytes.substr(0, bytes.size() - 8));
+  CAF_CHECK(old.size() == 1 && old[0].items == 2 && old[0].bytes == 30);
+}
+
 CAF_TEST(a listed table does not get the default quota) {
   keyspace ks;
   ks.table_max_mb = "Orders=0,*=50";
