@@ -332,7 +332,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   # Not part of covey_command, which is installed and must not need simdjson.
   file(GLOB sources CONFIGURE_DEPENDS client/dynamodb/*.cpp)
   covey_library(table_import ${sources}
-                LINKS covey_command covey_dynamodb nlohmann_json::nlohmann_json)
+                LINKS covey_archive covey_command covey_dynamodb nlohmann_json::nlohmann_json)
   # Likewise, and only this program needs libcurl.
   file(GLOB sources CONFIGURE_DEPENDS client/archive/*.cpp)
   covey_library(archive ${sources} ${archive_commands}

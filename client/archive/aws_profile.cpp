@@ -29,7 +29,8 @@ bool is_header_of_profile(std::string_view line, const std::string& profile) {
   return name == profile;
 }
 
-aws_settings parse_aws_settings(std::string_view text) {
+aws_settings parse_aws_settings(std::string_view text,
+                                const std::string& profile) {
   aws_settings result;
   if (text.rfind("\xef\xbb\xbf", 0) == 0)
     text.remove_prefix(3);
@@ -43,7 +44,7 @@ aws_settings parse_aws_settings(std::string_view text) {
       continue;
     nested_after = SIZE_MAX;
     if (line[indent] == '[') {
-      is_wanted = is_header_of_profile(line.substr(indent), aws_profile_name());
+      is_wanted = is_header_of_profile(line.substr(indent), profile);
       continue;
     }
     auto name = ini::trimmed(core::take_until(line, "=:"));
@@ -73,23 +74,24 @@ std::string aws_profile_name() {
   return "default";
 }
 
-aws_settings read_aws_file(const std::string& path) {
+aws_settings read_aws_file(const std::string& path,
+                           const std::string& profile) {
   std::string error;
   auto text = read_secret_file(path, error);
   if (!text)
     throw backup_error{error};
-  return parse_aws_settings(*text);
+  return parse_aws_settings(*text, profile);
 }
 
-aws_settings read_aws_profile() {
-  auto read = [](const char* variable, const char* usual) {
+aws_settings read_aws_profile(const std::string& profile) {
+  auto read = [&profile](const char* variable, const char* usual) {
     auto path = environment_value(variable);
     if (path.empty())
       path = usual;
     if (path.rfind("~/", 0) == 0)
       path.replace(0, 1, environment_value("HOME"));
     // A service may be unable to enter the home of its user.
-    return ::access(path.c_str(), F_OK) == 0 ? read_aws_file(path)
+    return ::access(path.c_str(), F_OK) == 0 ? read_aws_file(path, profile)
                                              : aws_settings{};
   };
   auto result = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");

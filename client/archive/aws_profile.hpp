@@ -18,10 +18,10 @@ std::string aws_profile_name();
 
 /// The profile's settings in a file that has profiles or shell variables.
 /// Throws `backup_error` if the file cannot be read.
-aws_settings read_aws_file(const std::string& path);
+aws_settings read_aws_file(const std::string& path, const std::string& profile);
 
 /// The profile's settings in ~/.aws/credentials and ~/.aws/config, or in the
 /// files that the environment names instead. The first file prevails.
-aws_settings read_aws_profile();
+aws_settings read_aws_profile(const std::string& profile);
 
 } // namespace covey::client

@@ -15,6 +15,10 @@ constexpr uint64_t key_renewal_retry_ms = 10'000;
 
 } // namespace
 
+std::string credential_source::profile() const {
+  return profile_.empty() ? aws_profile_name() : profile_;
+}
+
 s3_credentials
 credential_source::temporary(const std::function<s3_credentials()>& fetch) {
   auto now_ms = wall_clock_ms();
@@ -51,34 +55,37 @@ s3_credentials credential_source::from_settings(aws_settings settings,
       || (!settings["sso_account_id"].empty() && result.id.empty()
           && settings["credential_process"].empty()))
     throw backup_error{
-      "profile " + aws_profile_name()
+      "profile " + profile()
       + " needs a login that covey cannot do; use another profile that has "
         "'credential_process = aws configure export-credentials --profile "
-      + aws_profile_name() + "'"};
+      + profile() + "'"};
   if (!result.id.empty() && !result.secret.empty())
     return result;
   if (const auto& command = settings["credential_process"]; !command.empty())
     return temporary([&command] {
       return run_credential_process(command);
     });
-  throw backup_error{advice};
+  throw no_access_key{advice};
 }
 
 s3_credentials credential_source::get() {
+  if (fixed_)
+    return *fixed_;
   std::lock_guard<std::mutex> guard{mutex_};
   if (!file_.empty()) {
-    auto settings = piped_ ? *piped_ : read_aws_file(file_);
+    auto settings = piped_ ? *piped_ : read_aws_file(file_, profile());
     if (std::error_code ignored; std::filesystem::is_fifo(file_, ignored))
       piped_ = settings;
     return from_settings(std::move(settings),
                          "'" + file_
                            + "' must be UTF-8 text with aws_access_key_id and "
                              "aws_secret_access_key, under ["
-                           + aws_profile_name() + "] if it has profiles");
+                           + profile() + "] if it has profiles");
   }
   aws_settings settings;
-  auto add = [&settings](const char* name, const char* variable) {
-    return !(settings[name] = environment_value(variable)).empty();
+  auto add = [this, &settings](const char* name, const char* variable) {
+    return profile_.empty()
+           && !(settings[name] = environment_value(variable)).empty();
   };
   if (add("aws_access_key_id", "AWS_ACCESS_KEY_ID")) {
     add("aws_secret_access_key", "AWS_SECRET_ACCESS_KEY");
@@ -87,15 +94,15 @@ s3_credentials credential_source::get() {
              && add("role_arn", "AWS_ROLE_ARN")) {
     add("role_session_name", "AWS_ROLE_SESSION_NAME");
   } else {
-    settings = read_aws_profile();
+    settings = read_aws_profile(profile());
   }
   return from_settings(
     std::move(settings),
-    "S3 needs an access key; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+    "an access key is needed; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
     "add them to profile "
-      + aws_profile_name()
+      + profile()
       + " of ~/.aws/credentials or $AWS_SHARED_CREDENTIALS_FILE, or use "
-        "--s3-credentials-file");
+        "an option such as --s3-credentials-file");
 }
 
 bool credential_source::discard() {

@@ -1,9 +1,10 @@
-// The access key for S3. No metadata service is ever asked for one.
+// The access key for S3 or DynamoDB. No metadata service is ever asked for one.
 
 #pragma once
 
 #include "covey/client/archive/aws_profile.hpp"
 #include "covey/client/archive/temporary_credentials.hpp"
+#include "covey/client/backup/backup_error.hpp"
 
 #include <functional>
 #include <mutex>
@@ -11,12 +12,21 @@
 
 namespace covey::client {
 
+/// Neither the environment nor the files name a key.
+struct no_access_key : backup_error {
+  using backup_error::backup_error;
+};
+
 /// Thread-safe.
 class credential_source {
 public:
-  /// An empty `file` selects the environment, or else AWS's own files.
-  credential_source(std::string file, std::string region)
-    : file_(std::move(file)), region_(std::move(region)) {}
+  /// Without `file` and `profile`, the environment comes before AWS's files.
+  credential_source(std::string file, std::string region,
+                    std::string profile = {})
+    : file_(std::move(file)), region_(std::move(region)),
+      profile_(std::move(profile)) {}
+  /// Always has this key.
+  explicit credential_source(s3_credentials key) : fixed_(std::move(key)) {}
 
   /// Files are read for each call, so that keys can be rotated. A temporary key
   /// is renewed before it expires. Throws `backup_error`.
@@ -28,10 +38,13 @@ private:
   /// `advice` is the error if the settings name no key.
   s3_credentials from_settings(aws_settings settings,
                                const std::string& advice);
+  std::string profile() const;
   s3_credentials temporary(const std::function<s3_credentials()>& fetch);
 
   std::string file_;
   std::string region_;
+  std::string profile_;
+  std::optional<s3_credentials> fixed_;
   std::mutex mutex_;
   /// Set if the file can be read only once.
   std::optional<aws_settings> piped_;

@@ -171,7 +171,7 @@ std::unique_ptr<object_store> open_bucket(std::string location,
     if (value->empty())
       *value = environment_value(name);
   if (chosen.endpoint.empty() || chosen.region.empty()) {
-    auto profile = read_aws_profile();
+    auto profile = read_aws_profile(aws_profile_name());
     for (auto [name, value] : {std::pair{"endpoint_url", &chosen.endpoint},
                                {"region", &chosen.region}})
       if (value->empty())

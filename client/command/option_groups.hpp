@@ -62,6 +62,15 @@ void add_table_options(CLI::App& command, import_arguments& out);
 void check_table_import(table_import_options& given,
                         const network::tls_files& tls);
 
+/// The option `name`, such as "--from", and those for its region, key and TLS,
+/// such as "--from-region". With "--endpoint-url", they are "--region" and so
+/// on. Returns the option `name`.
+CLI::Option* add_endpoint_options(CLI::App& command, const std::string& name,
+                                  const std::string& help,
+                                  endpoint_options& out);
+
+void add_copy_table(CLI::App& app, table_copy_arguments& out);
+
 void add_user_command(CLI::App& app, options& out);
 
 /// certs, describe and apply.

@@ -29,7 +29,7 @@ Exit codes:
   3  unavailable, timed out, overloaded, or only partly completed
   4  the key has siblings
   5  rejected: too large, unknown keyspace, bad value, permission denied
-  6  apply --check found differences
+  6  apply --check or copy-table --verify found differences
 
 Examples:
   covey --certs certs status
@@ -369,6 +369,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_mergeable_commands(app, out, adders_for(out, raw));
   add_transact(app, out);
   add_import(app, out.import, raw);
+  add_copy_table(app, out.table_copy);
   auto& dump
     = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
                   "Example:\n  covey --keyspace users export > users.jsonl");
@@ -514,7 +515,8 @@ void check(options& out, const raw_options& raw) {
       "applies to the whole cluster; omit --keyspace and --as");
   check_table_import(out.import.table_import, out.tls);
   check_cluster_options(out, raw.cluster,
-                        !out.import.table_import.key.id.empty());
+                        !out.import.table_import.key.id.empty()
+                          || out.command == "copy-table");
   if (raw.ttl_s != 0)
     out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
   if (raw.strict)
@@ -551,7 +553,7 @@ void check(options& out, const raw_options& raw) {
 void share_common_arguments(options& out) {
   const common_arguments& given = out;
   for (auto* part : std::initializer_list<common_arguments*>{
-         &out.backup, &out.restore, &out.verify, &out.import})
+         &out.backup, &out.restore, &out.verify, &out.import, &out.table_copy})
     *part = given;
 }
 

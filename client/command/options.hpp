@@ -4,6 +4,7 @@
 
 #include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/common/common_arguments.hpp"
+#include "covey/client/dynamodb/table_copy_arguments.hpp"
 #include "covey/client/import/import_arguments.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
@@ -144,6 +145,7 @@ struct options : common_arguments {
   restore_arguments restore;
   verify_arguments verify;
   import_arguments import;
+  table_copy_arguments table_copy;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

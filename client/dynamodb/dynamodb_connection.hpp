@@ -1,33 +1,19 @@
-// A blocking client of the DynamoDB port.
+// A blocking client of the DynamoDB and DynamoDB Streams APIs.
 
 #pragma once
 
-#include "covey/client/common/retries.hpp"
-#include "covey/client/migration/blocking_connection.hpp"
-#include "covey/core/dynamodb/client/http_messages.hpp"
+#include "covey/client/dynamodb/dynamodb_endpoint.hpp"
+
+#include <stdexcept>
 
 namespace covey::client {
-
-struct dynamodb_endpoint {
-  node_address address;
-  /// Null: plaintext.
-  network::tls_context_ptr tls{};
-  core::access_key key{};
-  /// Bounds each wait for the port.
-  std::chrono::milliseconds timeout{};
-
-  /// A minute with the default timeout, which outlasts the restart of a node.
-  retry_schedule retries() const {
-    return retry_schedule{12 * timeout};
-  }
-};
 
 struct dynamodb_response {
   enum class kind {
     success,
     /// No response arrived.
     lost,
-    /// The port is overloaded or unavailable.
+    /// The endpoint is overloaded or unavailable.
     transient,
     /// A retry would get the same error.
     refused,
@@ -38,24 +24,62 @@ struct dynamodb_response {
   std::string text{};
   /// Of an error of the API, such as "ValidationException".
   std::string error_type{};
+  /// The endpoint's time, rounded down to a second. If the response does not
+  /// have it, this machine's.
+  uint64_t date_ms = 0;
+
+  bool ok() const {
+    return what == kind::success;
+  }
 };
 
+/// Ends a command that works on tables. The text says what to do.
+struct table_error : std::runtime_error {
+  table_error(const std::string& text, int code, std::string type = {})
+    : std::runtime_error(text), exit_code(code), error_type(std::move(type)) {}
+
+  int exit_code;
+  /// As in `dynamodb_response`.
+  std::string error_type;
+};
+
+/// Of a response that is no success.
+table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
+                     const dynamodb_response& x);
+
+/// For one thread at a time. It keeps its connection open, and follows no
+/// redirects. Only AWS is reached through the environment's proxy.
 class dynamodb_connection {
 public:
-  explicit dynamodb_connection(const dynamodb_endpoint& to);
+  /// Once `is_stopped` is true, calls end within a second and are not retried.
+  explicit dynamodb_connection(dynamodb_endpoint to,
+                               std::function<bool()> is_stopped
+                               = was_interrupted);
 
-  /// Retries transient errors. Retries after a lost response only if the port
-  /// `is_confirmed`, because the URL may be wrong. All attempts apply once.
+  /// Retries transient errors. Retries after a lost response only if the
+  /// endpoint `is_confirmed`, because the URL may be wrong. covey applies all
+  /// attempts once.
   dynamodb_response call(std::string_view operation, std::string_view body,
                          retry_schedule& retries, bool is_confirmed);
+  /// With the endpoint's retries.
+  dynamodb_response call(std::string_view operation, std::string_view body);
+  /// Likewise, but throws a `table_error` unless the call succeeds.
+  dynamodb_response require(std::string_view operation, std::string_view body);
+
+  const dynamodb_endpoint& endpoint() const {
+    return to_;
+  }
 
 private:
-  /// Makes one attempt, and connects first if necessary.
-  dynamodb_response send(const core::dynamodb::client_request& request);
+  /// Makes one attempt at the current URL.
+  dynamodb_response send(std::string_view operation, std::string_view body,
+                         std::vector<std::string> headers);
+  void configure(const std::string& url);
 
   dynamodb_endpoint to_;
-  blocking_connection link_;
-  core::dynamodb::request_signer signer_;
+  std::function<bool()> is_stopped_;
+  std::unique_ptr<void, void (*)(void*)> curl_;
+  size_t current_url_ = 0;
 };
 
 } // namespace covey::client

@@ -27,11 +27,17 @@ std::string shown_path(std::string_view path) {
 
 dynamodb_endpoint endpoint_of(const import_arguments& opts) {
   const auto& given = opts.table_import;
-  return {given.address,
-          given.uses_tls
-            ? network::make_tls_context(opts.tls, network::tls_role::client)
-            : nullptr,
-          given.key, opts.request.timeout};
+  // No data centre is likely to have this name, so every table is found.
+  dynamodb_endpoint result{{given.url}, {}, "any-region"};
+  result.tls = opts.tls;
+  result.accepts_any_name = true;
+  if (!given.key.id.empty())
+    result.credentials = std::make_shared<credential_source>(
+      s3_credentials{given.key.id, given.key.secret, {}});
+  result.timeout = opts.request.timeout;
+  // A minute with the default timeout, which outlasts the restart of a node.
+  result.retry_limit = 12 * result.timeout;
+  return result;
 }
 
 class table_import {

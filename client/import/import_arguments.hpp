@@ -32,10 +32,8 @@ struct migration_options {
 struct table_import_options {
   /// Empty for any other import.
   std::string table;
-  /// Of the DynamoDB port. The next two members are its parts.
+  /// Of the DynamoDB port.
   std::string url;
-  node_address address;
-  bool uses_tls = false;
   /// Empty if the environment has none.
   core::access_key key;
   /// The paths that follow `import_arguments::file`.

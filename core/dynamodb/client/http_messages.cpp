@@ -15,17 +15,6 @@ constexpr std::string_view client_signed_headers
 constexpr size_t max_response_head_bytes = 64 << 10;
 constexpr int64_t max_response_body_bytes = 32 << 20;
 
-std::string uuid_of(std::array<uint64_t, 2> bits) {
-  std::string result = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-  size_t digit = 0;
-  for (auto& c : result)
-    if (c == 'x') {
-      c = "0123456789abcdef"[(bits[digit / 16] >> (digit % 16 * 4)) % 16];
-      ++digit;
-    }
-  return result;
-}
-
 std::optional<int64_t> content_length(std::string_view head) {
   constexpr std::string_view wanted = "content-length";
   while (!head.empty()) {
@@ -38,6 +27,17 @@ std::optional<int64_t> content_length(std::string_view head) {
 }
 
 } // namespace
+
+std::string uuid_of(std::array<uint64_t, 2> bits) {
+  std::string result = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+  size_t digit = 0;
+  for (auto& c : result)
+    if (c == 'x') {
+      c = "0123456789abcdef"[(bits[digit / 16] >> (digit % 16 * 4)) % 16];
+      ++digit;
+    }
+  return result;
+}
 
 void request_signer::set_time(int64_t unix_s) {
   unix_s_ = unix_s;

@@ -18,6 +18,9 @@ struct client_request {
   uint32_t attempt = 1;
 };
 
+/// The text of the header amz-sdk-invocation-id.
+std::string uuid_of(std::array<uint64_t, 2> bits);
+
 /// Writes requests with Signature Version 4.
 class request_signer {
 public:

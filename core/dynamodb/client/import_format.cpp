@@ -1,5 +1,6 @@
 #include "covey/core/dynamodb/client/import_format.hpp"
 
+#include "covey/core/dynamodb/client/response_members.hpp"
 #include "covey/core/dynamodb/rows/item_keys.hpp"
 #include "covey/core/dynamodb/values/attribute_json.hpp"
 
@@ -16,14 +17,6 @@ std::optional<Result> try_reading(std::string_view text, Reader read) {
   } catch (const api_error&) {
     return std::nullopt;
   }
-}
-
-json_value required_member(json_value object, std::string_view name) {
-  auto result = object.what() == json_value::kind::object ? object.find(name)
-                                                          : std::nullopt;
-  if (!result)
-    refuse("expected an object with the member \"" + std::string{name} + '"');
-  return *result;
 }
 
 std::string identity_of(const table_schema& table, const item& x) {

@@ -1,0 +1,43 @@
+// Where a client of the DynamoDB API connects, and as whom.
+
+#pragma once
+
+#include "covey/client/archive/s3_credentials.hpp"
+#include "covey/client/common/cluster_options.hpp"
+#include "covey/client/common/retries.hpp"
+#include "covey/client/dynamodb/endpoint_options.hpp"
+
+namespace covey::client {
+
+struct dynamodb_endpoint {
+  /// At least one.
+  std::vector<std::string> urls{};
+  /// Empty: `urls` also serve the Streams API.
+  std::string streams_url{};
+  std::string region{};
+  bool is_aws = false;
+  network::tls_files tls{};
+  /// The signature of `tls.ca_file` suffices, as in covey's other commands.
+  bool accepts_any_name = false;
+  /// Null: requests are not signed.
+  std::shared_ptr<credential_source> credentials{};
+  /// Bounds each wait for the endpoint.
+  std::chrono::milliseconds timeout{};
+  /// Bounds the retries of one call.
+  std::chrono::milliseconds retry_limit{};
+  /// May be set. Gets the cause every few seconds while a call is retried, on
+  /// the thread of the call.
+  std::function<void(const std::string&)> on_retries{};
+
+  retry_schedule retries() const {
+    return retry_schedule{retry_limit};
+  }
+};
+
+/// Applies the defaults of AWS's tools, and the command's global options for
+/// TLS and timeouts. Only AWS itself requires an access key. Throws
+/// `backup_error`.
+dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
+                                   const cluster_options& global);
+
+} // namespace covey::client

@@ -1,0 +1,47 @@
+// A client's side of the Streams API: its requests and responses.
+
+#pragma once
+
+#include "covey/core/dynamodb/client/shard_tracker.hpp"
+
+namespace covey::core::dynamodb {
+
+/// AWS keeps a record for this long.
+inline constexpr uint64_t aws_stream_retention_ms = 24ULL * 3600 * 1000;
+
+struct received_record {
+  std::string sequence;
+  /// ApproximateCreationDateTime, which is rounded down to a second.
+  uint64_t time_ms = 0;
+  /// The element of "Records", as it was received.
+  std::string json{};
+};
+
+struct record_page {
+  /// In the order of the shard, without the skipped ones.
+  std::vector<received_record> records{};
+  shard_advance advance{};
+};
+
+// The functions that parse throw an `api_error` for a malformed response.
+
+std::string describe_stream_request(std::string_view arn,
+                                    std::string_view after_shard);
+/// Adds a page of DescribeStream. Returns the shard after which the next page
+/// begins, or an empty text.
+std::string parse_shard_page(std::string_view response, shard_listing& out);
+
+/// Begins after `sequence` if there is one, otherwise at `time_ms` unless that
+/// is 0, and otherwise at the oldest record.
+std::string shard_iterator_request(std::string_view arn, std::string_view shard,
+                                   std::string_view sequence, uint64_t time_ms);
+/// Empty if the shard is closed and has no further records.
+std::string parse_shard_iterator(std::string_view response);
+
+std::string get_records_request(std::string_view iterator, uint32_t limit);
+/// `date_ms` is that of the response, and `started_ms` that of the reader's
+/// start.
+record_page parse_record_page(std::string_view response, const shard_read& read,
+                              uint64_t date_ms, uint64_t started_ms);
+
+} // namespace covey::core::dynamodb
