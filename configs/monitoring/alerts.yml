@@ -419,6 +419,44 @@ groups:
             The list replaces all tables' quotas; 'covey describe' prints the current one.
           runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
 
+      # The nodes compute the lag, so it also grows while every copy of the trigger is dead.
+      - alert: CoveyTriggerBehind
+        expr: >-
+          max by (cluster, keyspace, table, trigger) (
+            covey_trigger_lag_seconds * on (job, instance) group_left (cluster) covey_node_info) > 300
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Trigger {{ $labels.trigger }} of table {{ $labels.table }} is {{ $value | humanizeDuration }} behind"
+          action: >-
+            Read its error in the console, or the log of the service that runs 'covey trigger'. Records are lost when the
+            stream trims them. If the trigger is retired, run 'covey trigger TABLE --name NAME --remove'.
+          runbook: docs/how-to/triggers.md#monitor-a-trigger
+
+      - alert: CoveyTriggerFailing
+        expr: >-
+          max by (cluster, keyspace, table, trigger) (
+            covey_trigger_failing * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Trigger {{ $labels.trigger }} of table {{ $labels.table }} keeps reporting an error"
+          action: >-
+            Read the error in the console or in the service's log. The function may be failing, or records may be lost.
+          runbook: docs/how-to/triggers.md#monitor-a-trigger
+
+      # A failover can lower the counter a little, which `increase` would take for a reset.
+      - alert: CoveyTriggerSetAsideRecords
+        expr: >-
+          max by (cluster, keyspace, table, trigger) (
+            (covey_trigger_set_aside_records_total - min_over_time(covey_trigger_set_aside_records_total[1h]))
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Trigger {{ $labels.trigger }} of table {{ $labels.table }} has set aside {{ $value }} records in an hour"
+          action: Read their errors in the trigger's file or table, fix the function, and post the events again.
+          runbook: docs/how-to/triggers.md#set-failing-records-aside
+
       # Allows for daily backups. A cluster that has never been backed up reports 0 and raises no alert.
       - alert: CoveyBackupOverdue
         expr: >-

@@ -88,6 +88,26 @@ tests:
         exp_samples: [{labels: '{alertname="CoveyBackupOverdue",cluster="a"}', value: 1}]
       - {expr: *firing, eval_time: 28h}
 
+  - name: a trigger is behind, fails, and sets a record aside
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="c"}', values: 1x100}
+      - {series: 'covey_trigger_lag_seconds{instance="n1",keyspace="k",table="T",trigger="t"}', values: 0+60x19 0x80}
+      - {series: 'covey_trigger_failing{instance="n1",keyspace="k",table="T",trigger="t"}', values: 1x19 0x80}
+      - series: 'covey_trigger_set_aside_records_total{instance="n1",keyspace="k",table="T",trigger="t"}'
+        values: 7x19 8x80
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="CoveyTriggerBehind",cluster="c",keyspace="k"}', value: 1}
+          - {labels: '{alertname="CoveyTriggerFailing",cluster="c",keyspace="k"}', value: 1}
+      - expr: *firing
+        eval_time: 21m
+        exp_samples: [{labels: '{alertname="CoveyTriggerSetAsideRecords",cluster="c",keyspace="k"}', value: 1}]
+      - {expr: *firing, eval_time: 90m}
+
   - name: only a lasting error of the archiver raises an alert
     interval: 1m
     input_series:

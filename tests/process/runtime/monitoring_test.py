@@ -153,6 +153,7 @@ class PrometheusTest(ProcessTest):
             AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
             BillingMode="PAY_PER_REQUEST",
         )
+        self.dynamodb.call("CoveyReportTrigger", TableName="Orders", Name="default")
         self.alter("dynamodb", "--table-max-mb", "Orders=1", "--table-max-rate", "Orders=1")
 
     def empty_panels(self) -> list[str]:
