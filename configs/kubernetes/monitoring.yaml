@@ -457,6 +457,46 @@ spec:
         for: 15m
         labels:
           severity: ticket
+      - alert: CoveyTriggerBehind
+        annotations:
+          action: Read its error in the console, or the log of the service that runs 'covey
+            trigger'. Records are lost when the stream trims them. If the trigger is retired,
+            run 'covey trigger TABLE --name NAME --remove'.
+          runbook: docs/how-to/triggers.md#monitor-a-trigger
+          summary: Trigger {{ $labels.trigger }} of table {{ $labels.table }} is {{ $value
+            | humanizeDuration }} behind
+        expr: |-
+          max by (cluster, keyspace, table, trigger) (
+            covey_trigger_lag_seconds * on (job, instance) group_left (cluster) covey_node_info) > 300
+        for: 5m
+        labels:
+          severity: page
+      - alert: CoveyTriggerFailing
+        annotations:
+          action: Read the error in the console or in the service's log. The function
+            may be failing, or records may be lost.
+          runbook: docs/how-to/triggers.md#monitor-a-trigger
+          summary: Trigger {{ $labels.trigger }} of table {{ $labels.table }} keeps reporting
+            an error
+        expr: |-
+          max by (cluster, keyspace, table, trigger) (
+            covey_trigger_failing * on (job, instance) group_left (cluster) covey_node_info) > 0
+        for: 15m
+        labels:
+          severity: ticket
+      - alert: CoveyTriggerSetAsideRecords
+        annotations:
+          action: Read their errors in the trigger's file or table, fix the function,
+            and post the events again.
+          runbook: docs/how-to/triggers.md#set-failing-records-aside
+          summary: Trigger {{ $labels.trigger }} of table {{ $labels.table }} has set
+            aside {{ $value }} records in an hour
+        expr: |-
+          max by (cluster, keyspace, table, trigger) (
+            (covey_trigger_set_aside_records_total - min_over_time(covey_trigger_set_aside_records_total[1h]))
+            * on (job, instance) group_left (cluster) covey_node_info) > 0
+        labels:
+          severity: ticket
       - alert: CoveyBackupOverdue
         annotations:
           action: Read the output of the job that runs 'covey backup', fix the cause and
