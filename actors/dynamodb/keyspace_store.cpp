@@ -28,10 +28,10 @@ store_result to_store_result(core::reply&& x) {
 
 keyspace_store::keyspace_store(port_host& host, std::string keyspace,
                                std::function<uint64_t()> now_us,
-                               std::shared_ptr<change_counters> changes)
+                               std::shared_ptr<catalog_progress> progress)
   : host_(host), name_(std::move(keyspace)),
     client_(host, {core::keyspace_id(name_), {}}), now_us_(std::move(now_us)),
-    changes_(std::move(changes)) {}
+    progress_(std::move(progress)) {}
 
 void keyspace_store::run(const std::vector<core::dynamodb::store_call>& calls,
                          bool writes, core::request_id request,
@@ -79,6 +79,10 @@ bool keyspace_store::allows_stale_reads() const {
 uint64_t keyspace_store::quota_bytes() const {
   const auto* ks = usable_keyspace();
   return ks != nullptr ? uint64_t{ks->quota.max_mb} << 20 : 0;
+}
+
+bool keyspace_store::has_data_centre(const std::string& name) const {
+  return core::dynamodb::has_data_centre(host_.view().epoch(), name);
 }
 
 uint64_t keyspace_store::recovery_era() const {

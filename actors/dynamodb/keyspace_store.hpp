@@ -2,24 +2,31 @@
 
 #pragma once
 
+#include "covey/actors/node/guarded.hpp"
 #include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/actors/ports/port_host.hpp"
 #include "covey/core/dynamodb/gateway/store.hpp"
 
-#include <array>
 #include <atomic>
 
 namespace covey::dynamodb {
 
-/// The `store::local_changes` of a node, by the table's ID modulo their number.
-using change_counters = std::array<std::atomic<uint32_t>, 256>;
+/// What the workers of a node share about the catalog.
+struct catalog_progress {
+  guarded<core::dynamodb::known_revisions> revisions;
+  std::atomic<uint32_t> changes{0};
+};
 
 class keyspace_store final : public core::dynamodb::store {
 public:
+  using usage_source
+    = std::function<std::vector<core::dynamodb::part_statistics>(
+      uint32_t table)>;
+
   /// `now_us` is monotonic. Unlike the host's time, it is never stale.
   keyspace_store(port_host& host, std::string keyspace,
                  std::function<uint64_t()> now_us,
-                 std::shared_ptr<change_counters> changes);
+                 std::shared_ptr<catalog_progress> progress);
 
   void run(const std::vector<core::dynamodb::store_call>& calls, bool writes,
            core::request_id request,
@@ -59,11 +66,20 @@ public:
     return host_.random();
   }
   bool allows_stale_reads() const override;
-  uint32_t local_changes(uint32_t table) const override {
-    return (*changes_)[table % changes_->size()];
+  core::dynamodb::table_revision
+  known_revision(const std::string& name) const override {
+    return progress_->revisions.lock()->of(name);
   }
-  void count_local_change(uint32_t table) override {
-    ++(*changes_)[table % changes_->size()];
+  void note_revision(const std::string& name,
+                     core::dynamodb::table_revision found,
+                     core::dynamodb::table_revision before) override {
+    // The count rises under the lock, so no worker responds before it has.
+    if (auto revisions = progress_->revisions.lock();
+        revisions->note(name, found, before))
+      ++progress_->changes;
+  }
+  uint32_t catalog_changes() const override {
+    return progress_->changes;
   }
   bool may_use(core::feature wanted) const override {
     return features_.has(wanted);
@@ -72,6 +88,12 @@ public:
   uint64_t quota_bytes() const override;
   core::dynamodb::keyspace_regions regions() const override {
     return {host_.view().epoch(), name_};
+  }
+  bool has_data_centre(const std::string& name) const override;
+  std::vector<core::dynamodb::part_statistics>
+  usage(uint32_t table) const override {
+    return usage_ ? usage_(table)
+                  : std::vector<core::dynamodb::part_statistics>{};
   }
   bool has_encrypted_disks() const override {
     return has_encrypted_disks_;
@@ -89,6 +111,9 @@ public:
     std::function<bool(const core::dynamodb::trigger_report&)> x) {
     trigger_inbox_ = std::move(x);
   }
+  void set_usage(usage_source x) {
+    usage_ = std::move(x);
+  }
   void set_encrypted_disks(bool x) {
     has_encrypted_disks_ = x;
   }
@@ -105,7 +130,8 @@ private:
   std::string name_;
   keyspace_client client_;
   std::function<uint64_t()> now_us_;
-  std::shared_ptr<change_counters> changes_;
+  std::shared_ptr<catalog_progress> progress_;
+  usage_source usage_;
   std::function<core::dynamodb::archive_state()> archive_;
   std::function<bool(const core::dynamodb::trigger_report&)> trigger_inbox_;
   core::feature_set features_;

@@ -124,7 +124,6 @@ uint64_t live_tables::fill(const ddb::table_record& table,
   finish();
   auto active = table;
   ++active.revision;
-  active.counted_ms = 0;
   active.restored.time_ms = from.time_ms;
   active.restored.is_in_progress = false;
   auto key = ddb::record_key(table.schema.id);

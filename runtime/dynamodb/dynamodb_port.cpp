@@ -2,6 +2,7 @@
 
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 #include "covey/actors/dynamodb/keyspace_store.hpp"
+#include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/actors/node/member_features.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/dynamodb/api/cors.hpp"
@@ -33,14 +34,25 @@ archive_state_of(const wire::BackupRecord::Points& points,
   return in_whole_seconds(points);
 }
 
+std::vector<core::dynamodb::part_statistics>
+usage_of_table(keyspace_meter& meter, uint32_t id) {
+  std::vector<core::dynamodb::part_statistics> result;
+  auto total = meter.total.lock();
+  for (const auto& table : total->data.tables)
+    if (table.id == id)
+      for (const auto& x : table.parts)
+        result.push_back({x.part, x.items, x.bytes});
+  return result;
+}
+
 /// The service of one worker.
 class dynamodb_worker {
 public:
   dynamodb_worker(const dynamodb_section& settings, port_host& host,
                   const node_context& node, operation_latencies& latencies,
-                  std::shared_ptr<dynamodb::change_counters> changes)
+                  std::shared_ptr<dynamodb::catalog_progress> progress)
     : node_(node),
-      store_(host, settings.keyspace, node.wall_us, std::move(changes)),
+      store_(host, settings.keyspace, node.wall_us, std::move(progress)),
       quotas_(host, node, core::keyspace_id(settings.keyspace)),
       service_(store_, &quotas_), context_{service_,
                                            settings.keyspace,
@@ -54,6 +66,10 @@ public:
     store_.set_trigger_inbox([&node, name = settings.keyspace](const auto& x) {
       return post_trigger_report(node, name, x);
     });
+    store_.set_usage(
+      [&node, id = core::keyspace_id(settings.keyspace)](uint32_t table) {
+        return usage_of_table(node.cluster.meters.of(id), table);
+      });
     context_.allowed_origins = settings.allowed_origins;
     context_.count_operation
       = [&node, &latencies](std::string_view operation,
@@ -123,15 +139,15 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
     return nullptr;
   out->rejection = dynamodb::too_many_connections_response();
   out->connections = &node_counters::dynamodb_clients;
-  auto changes = std::make_shared<dynamodb::change_counters>();
+  auto progress = std::make_shared<dynamodb::catalog_progress>();
   out->keyspace = &core::port_keyspaces::dynamodb;
   out->start_protocol
-    = [at, changes](port_host& host, const std::string& keyspace,
-                    const node_context& node, request_latencies& latencies) {
+    = [at, progress](port_host& host, const std::string& keyspace,
+                     const node_context& node, request_latencies& latencies) {
         auto settings = at;
         settings.keyspace = keyspace;
         auto worker = std::make_shared<dynamodb_worker>(
-          settings, host, node, latencies.operations, changes);
+          settings, host, node, latencies.operations, progress);
         basic_protocol result;
         result.open_session = [worker](session_start start) {
           return worker->open_session(std::move(start));

@@ -154,7 +154,7 @@ struct fixture {
     [] {
       return uint64_t{0};
     },
-    std::make_shared<covey::dynamodb::change_counters>()};
+    std::make_shared<covey::dynamodb::catalog_progress>()};
   core::dynamodb::service service{store};
   covey::dynamodb::session_context context{
     service, "default", true, covey::dynamodb::http_writer{1},

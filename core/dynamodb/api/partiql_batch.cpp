@@ -24,7 +24,6 @@ struct statement_batch {
   /// The positions of those others.
   std::vector<size_t> accepted;
   consumed_capacity capacity;
-  bool has_reloaded = false;
 };
 
 /// `table` is empty for a statement that has not run.
@@ -48,8 +47,7 @@ public:
     for (size_t i = 0; i < tables.size(); ++i)
       plan(batch_->accepted[i], tables[i]);
     // An outdated schema must not be the reason for a statement's error.
-    if (steps_.size() < tables.size()
-        && !std::exchange(batch_->has_reloaded, true))
+    if (steps_.size() < tables.size() && !exchange_.has_current_tables())
       return exchange_.reload_tables();
     distinct_items seen;
     for (const auto& x : steps_)

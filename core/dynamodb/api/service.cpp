@@ -86,7 +86,7 @@ struct service::state {
   job_runner jobs{data, tables, deliveries};
   stream_trimmer streams{data, tables, stream_limits_of, quotas};
   poller polls{data, tables, deliveries, jobs, streams};
-  eventual_reads eventual{data};
+  eventual_reads eventual{data, tables};
   json_document document;
 };
 

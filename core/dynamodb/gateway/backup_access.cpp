@@ -153,7 +153,7 @@ void visit_backups(api_exchange& x, key_span keys,
                   = backup.state == backup_state::deleted
                     || (backup.state == backup_state::system
                         && backup.data_ms < x.parts().data.archive().oldest_ms);
-                if (!is_gone && !visit(backup))
+                if (!is_gone && x.sees(backup.table) && !visit(backup))
                   return done();
               }
               if (next.empty())

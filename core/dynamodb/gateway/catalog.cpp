@@ -22,7 +22,26 @@ uint64_t take_number(std::string_view& text) {
   return result;
 }
 
+table_revision revision_of(const table_record& x) {
+  return {x.schema.id, x.revision};
+}
+
+store_call call_for_name(const std::string& name) {
+  auto call = begin_call(call_kind::find_by_name, name_key(name));
+  arguments_of(call).u8(extended_reply);
+  return call;
+}
+
 } // namespace
+
+struct catalog::found_record {
+  /// Null if there is none.
+  table_ptr table{};
+  /// Its streams have lost records.
+  bool is_rewound = false;
+  /// It must be stored with the present recovery era before it is used.
+  bool needs_era = false;
+};
 
 struct catalog::pending_calls {
   std::vector<store_call> calls;
@@ -50,16 +69,38 @@ void catalog::remember(const table_ptr& x) {
 
 void catalog::load(const std::string& name, table_handler done,
                    const failure_handler& on_failure) {
-  auto call = begin_call(call_kind::find_by_name, name_key(name));
-  arguments_of(call).u8(extended_reply);
-  auto on_found = [this, name, done = std::move(done)](const table_ptr& table) {
-    if (table)
+  auto on_found = [this, name, before = data_.known_revision(name),
+                   done = std::move(done)](const table_ptr& table) {
+    if (table) {
+      data_.note_revision(name, revision_of(*table), before);
       remember(table);
-    else
+    } else {
+      if (before.number != 0)
+        data_.note_revision(name, {before.table, table_revision::gone}, before);
       by_name_.erase(name);
+    }
     done(table);
   };
-  find(call, on_found, on_failure);
+  find(call_for_name(name), on_found, on_failure);
+}
+
+void catalog::load_nearby(const std::string& name, table_handler done,
+                          const failure_handler& on_failure) {
+  if (!data_.allows_stale_reads())
+    return load(name, std::move(done), on_failure);
+  auto on_reply
+    = [this, name, done = std::move(done), on_failure](byte_reader reply) {
+        auto found = read_found(reply);
+        if (!found.table || found.needs_era
+            || revision_of(*found.table) < data_.known_revision(name))
+          return load(name, done, on_failure);
+        remember(found.table);
+        done(found.table);
+      };
+  auto call = call_for_name(name);
+  call.may_be_stale = true;
+  send_call(data_, std::move(call), false,
+            with_reply(std::move(on_reply), on_failure));
 }
 
 void catalog::load(uint32_t id, uint64_t holder, const table_handler& done,
@@ -70,28 +111,34 @@ void catalog::load(uint32_t id, uint64_t holder, const table_handler& done,
   find(call, done, on_failure);
 }
 
+catalog::found_record catalog::read_found(byte_reader reply) const {
+  if (reply.remaining() == 0)
+    return {};
+  auto was_restored = take_extension(reply);
+  auto table = std::make_shared<table_record>(
+    decode_table_record(reply.raw(reply.remaining())));
+  auto era = data_.recovery_era();
+  if (!table->has_open_stream()) {
+    table->recovery_era = era;
+    return {table};
+  }
+  auto is_rewound = was_restored || table->recovery_era.value_or(era) < era;
+  // A record of release 0.4 gets its era once no node would drop it again.
+  return {
+    table, is_rewound,
+    is_rewound
+      || (!table->recovery_era && data_.may_use(feature::table_recovery_eras))};
+}
+
 void catalog::find(const store_call& call, const table_handler& done,
                    const failure_handler& on_failure) {
   auto on_reply = [this, call, done, on_failure](byte_reader reply) {
-    if (reply.remaining() == 0)
-      return done(nullptr);
-    auto was_restored = take_extension(reply);
-    auto found = std::make_shared<table_record>(
-      decode_table_record(reply.raw(reply.remaining())));
-    auto era = data_.recovery_era();
-    if (!found->has_open_stream()) {
-      found->recovery_era = era;
-      return done(found);
-    }
-    auto is_rewound = was_restored || found->recovery_era.value_or(era) < era;
-    // A record of release 0.4 gets its era once no node would drop it again.
-    if (!is_rewound
-        && (found->recovery_era
-            || !data_.may_use(feature::table_recovery_eras)))
-      return done(found);
-    auto next = *found;
-    next.recovery_era = era;
-    if (is_rewound)
+    auto found = read_found(reply);
+    if (!found.needs_era)
+      return done(found.table);
+    auto next = *found.table;
+    next.recovery_era = data_.recovery_era();
+    if (found.is_rewound)
       plan_stream_restart(next, data_.date_ms());
     save(
       std::move(next),
@@ -104,7 +151,7 @@ void catalog::find(const store_call& call, const table_handler& done,
       [found, done, on_failure](const request_failure& failure) {
         // A read-only keyspace must stay readable, and adds no records.
         if (needs_operator(failure.code))
-          return done(found);
+          return done(found.table);
         on_failure(failure);
       });
   };
@@ -120,16 +167,21 @@ void catalog::save(table_record x,
   write_record_update(out, {x.revision, x.name, x.schema.is_deleted,
                             !x.streams.empty(), !x.jobs.empty(), encode(x),
                             x.revision == 1 && x.restored.is_in_progress});
+  // The name of a deleted table may already belong to a newer one.
+  auto before
+    = x.schema.is_deleted ? table_revision{} : data_.known_revision(x.name);
   auto table = std::make_shared<const table_record>(std::move(x));
+  auto on_reply
+    = [this, table, before, done = std::move(done)](byte_reader reply) {
+        auto verdict = static_cast<catalog_verdict>(reply.u8());
+        if (verdict == catalog_verdict::stored) {
+          data_.note_revision(table->name, revision_of(*table), before);
+          remember(table);
+        }
+        done(verdict, table);
+      };
   send_call(data_, std::move(call), true,
-            with_reply(
-              [this, table, done = std::move(done)](byte_reader reply) {
-                auto verdict = static_cast<catalog_verdict>(reply.u8());
-                if (verdict == catalog_verdict::stored)
-                  remember(table);
-                done(verdict, table);
-              },
-              std::move(on_failure)));
+            with_reply(std::move(on_reply), std::move(on_failure)));
 }
 
 void catalog::update(uint32_t id, record_edit edit, table_handler done,

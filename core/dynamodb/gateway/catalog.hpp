@@ -9,8 +9,9 @@
 
 namespace covey::core::dynamodb {
 
-/// Caches the tables by name. The cache is never invalidated from outside:
-/// partitions refuse the calls of an outdated schema instead.
+/// Keeps the last record that it has read for each name, from whichever
+/// replica. That record may be outdated: partitions refuse the calls of an old
+/// schema, and `eventual_reads` reads the record again.
 class catalog {
 public:
   /// Null if there is no such table.
@@ -21,8 +22,14 @@ public:
   explicit catalog(store& data) : data_(data) {}
 
   table_ptr cached(const std::string& name) const;
+  /// Asks the leader.
   void load(const std::string& name, table_handler done,
             const failure_handler& on_failure);
+  /// Asks a nearby replica, if the keyspace allows stale reads. Asks the leader
+  /// if the replica lacks the table, or has an older record than this node has
+  /// seen. A result of null is therefore never stale.
+  void load_nearby(const std::string& name, table_handler done,
+                   const failure_handler& on_failure);
   /// Also finds deleted tables. With a `holder` other than 0, it finds the
   /// table only if that has jobs, and the holder has got their lease.
   void load(uint32_t id, uint64_t holder, const table_handler& done,
@@ -43,7 +50,9 @@ public:
 
 private:
   struct pending_calls;
+  struct found_record;
 
+  found_record read_found(byte_reader reply) const;
   /// Runs a call that finds a record. Before any leader can get the table's
   /// schema, it replaces a stream whose history has gone back.
   void find(const store_call& call, const table_handler& done,

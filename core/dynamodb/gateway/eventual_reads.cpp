@@ -1,7 +1,5 @@
 #include "covey/core/dynamodb/gateway/eventual_reads.hpp"
 
-#include "covey/core/dynamodb/rows/key_layout.hpp"
-
 #include <utility>
 
 namespace covey::core::dynamodb {
@@ -35,12 +33,12 @@ struct eventual_reads::checked_read {
   }
 };
 
-void eventual_reads::run(store_call call, const table_schema& schema,
+void eventual_reads::run(store_call call, const table_record& table,
                          std::function<void(store_result)> done) {
   if (tables_.size() >= max_checked_tables)
     tables_.clear();
-  table_state state{schema.version, data_.local_changes(schema.id)};
-  const auto& known = tables_[schema.id];
+  table_state state{table.schema.version, data_.catalog_changes()};
+  const auto& known = tables_[table.schema.id];
   auto is_trusted
     = known.confirmed == state && data_.request_ms() < known.trusted_until_ms;
   if (!is_trusted) {
@@ -48,7 +46,7 @@ void eventual_reads::run(store_call call, const table_schema& schema,
     done = [read](store_result x) {
       read->set_result(std::move(x));
     };
-    check(schema.id, state, std::move(read));
+    check(table, state, std::move(read));
   }
   call.may_be_stale = true;
   std::vector<store_call> calls;
@@ -56,30 +54,31 @@ void eventual_reads::run(store_call call, const table_schema& schema,
   data_.run(calls, false, {}, std::move(done));
 }
 
-void eventual_reads::check(uint32_t table, table_state state,
+void eventual_reads::check(const table_record& table, table_state state,
                            std::shared_ptr<checked_read> read) {
-  auto& known = tables_[table];
+  auto id = table.schema.id;
+  auto& known = tables_[id];
   auto shared = known.check.lock();
   if (shared && shared->state == state && !shared->reads.empty())
     return shared->reads.push_back(std::move(read));
   shared
     = std::make_shared<version_check>(version_check{state, {std::move(read)}});
   known.check = shared;
-  auto call = begin_call(call_kind::check_version, record_key(table));
-  arguments_of(call).varint(state.version);
-  // A replica may lack a change that this node has already seen.
-  call.may_be_stale = known.confirmed.changes == state.changes
-                      && known.confirmed.version <= state.version;
-  auto until_ms = data_.request_ms() + trust_ms;
-  send_call(data_, std::move(call), false,
-            [this, table, shared, until_ms](const store_result& verdict) {
-              if (!std::holds_alternative<request_failure>(verdict)) {
-                tables_[table].confirmed = shared->state;
-                tables_[table].trusted_until_ms = until_ms;
-              }
-              for (const auto& x : std::exchange(shared->reads, {}))
-                x->set_verdict(verdict);
-            });
+  auto finish = [shared](const store_result& verdict) {
+    for (const auto& x : std::exchange(shared->reads, {}))
+      x->set_verdict(verdict);
+  };
+  auto on_found
+    = [this, id, state, finish,
+       until_ms = data_.request_ms() + trust_ms](const table_ptr& found) {
+        if (!found || found->schema.id != id
+            || found->schema.version != state.version)
+          return finish(refusal_of(refusal::outdated));
+        tables_[id].confirmed = state;
+        tables_[id].trusted_until_ms = until_ms;
+        finish(store_result{});
+      };
+  catalog_.load_nearby(table.name, on_found, finish);
 }
 
 } // namespace covey::core::dynamodb

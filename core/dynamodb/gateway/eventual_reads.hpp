@@ -2,24 +2,26 @@
 
 #pragma once
 
-#include "covey/core/dynamodb/gateway/calls.hpp"
+#include "covey/core/dynamodb/gateway/catalog.hpp"
 
 #include <unordered_map>
 
 namespace covey::core::dynamodb {
 
 /// Only leaders learn that a schema has changed. Beside a read at a replica,
-/// the gateway therefore checks its cached version at a replica of the catalog.
+/// the gateway therefore reads the table's record again from a nearby replica.
 class eventual_reads {
 public:
   /// Further reads need no check for this long.
   static constexpr uint64_t trust_ms = 50;
 
-  explicit eventual_reads(store& data) : data_(data) {}
+  eventual_reads(store& data, catalog& tables)
+    : data_(data), catalog_(tables) {}
 
-  /// Runs a call that was built from `schema`, but needs none at the partition.
-  /// Fails with `refusal::outdated` if the catalog has another version.
-  void run(store_call call, const table_schema& schema,
+  /// Runs a call that was built from `table`, but needs no schema at the
+  /// partition. Fails with `refusal::outdated` if the catalog has another
+  /// version.
+  void run(store_call call, const table_record& table,
            std::function<void(store_result)> done);
 
 private:
@@ -27,7 +29,7 @@ private:
 
   struct table_state {
     uint64_t version = 0;
-    /// The `store::local_changes` before the check.
+    /// The `store::catalog_changes` before the check.
     uint32_t changes = 0;
 
     bool operator==(const table_state& x) const {
@@ -45,10 +47,11 @@ private:
     std::weak_ptr<version_check> check;
   };
 
-  void check(uint32_t table, table_state state,
+  void check(const table_record& table, table_state state,
              std::shared_ptr<checked_read> read);
 
   store& data_;
+  catalog& catalog_;
   std::unordered_map<uint32_t, known_table> tables_;
 };
 

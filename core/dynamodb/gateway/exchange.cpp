@@ -1,6 +1,7 @@
 #include "covey/core/dynamodb/gateway/exchange.hpp"
 
 #include "covey/core/dynamodb/gateway/catalog.hpp"
+#include "covey/core/dynamodb/gateway/table_regions.hpp"
 
 #include <algorithm>
 
@@ -84,6 +85,10 @@ void api_exchange::require(std::string_view table, table_right right) const {
     administered_ = table;
 }
 
+bool api_exchange::sees(const table_record& table) const {
+  return exists_in_region(table, who_->region, parts_.data);
+}
+
 void api_exchange::with_tables(std::vector<std::string> names,
                                tables_handler f) {
   names_ = std::move(names);
@@ -92,10 +97,33 @@ void api_exchange::with_tables(std::vector<std::string> names,
   tables.reserve(names_.size());
   for (const auto& name : names_)
     if (!tables.emplace_back(parts_.tables.cached(name)))
-      return load_tables();
+      return reload_tables();
+  start_attempt(std::move(tables));
+}
+
+bool api_exchange::has_current_tables() const {
+  return attempt_ > (parts_.data.allows_stale_reads() ? 1U : 0U);
+}
+
+void api_exchange::start_attempt(std::vector<table_ptr> tables) {
+  // Only the leader reports a table as missing.
+  auto is_current
+    = has_current_tables()
+      || std::none_of(tables.begin(), tables.end(), [](const table_ptr& x) {
+           return x != nullptr;
+         });
+  for (auto& table : tables) {
+    if (!table || (!table->restored.is_in_progress && sees(*table)))
+      continue;
+    if (!is_current)
+      return reload_tables();
+    table = nullptr;
+  }
   try {
     handler_(tables);
-  } catch (const api_error&) {
+  } catch (const api_error& error) {
+    if (is_current)
+      return fail(error);
     reload_tables();
   }
 }
@@ -124,24 +152,27 @@ void api_exchange::load_tables() {
   std::sort(distinct.begin(), distinct.end());
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   auto loaded = std::make_shared<std::map<std::string, table_ptr>>();
-  for (const auto& name : distinct)
-    parts_.tables.load(name,
-                       guard([this, loaded, name,
-                              count = distinct.size()](const table_ptr& table) {
-                         auto is_ready
-                           = table && !table->restored.is_in_progress;
-                         loaded->emplace(name, is_ready ? table : nullptr);
-                         if (loaded->size() < count)
-                           return;
-                         std::vector<table_ptr> tables;
-                         tables.reserve(names_.size());
-                         for (const auto& x : names_)
-                           tables.push_back(loaded->at(x));
-                         handler_(tables);
-                       }),
-                       guard([this](const request_failure& failure) {
-                         fail(error_of(failure));
-                       }));
+  auto on_failure = guard([this](const request_failure& failure) {
+    fail(error_of(failure));
+  });
+  auto asks_leader = has_current_tables();
+  for (const auto& name : distinct) {
+    auto on_found = guard(
+      [this, loaded, name, count = distinct.size()](const table_ptr& table) {
+        loaded->emplace(name, table);
+        if (loaded->size() < count)
+          return;
+        std::vector<table_ptr> tables;
+        tables.reserve(names_.size());
+        for (const auto& x : names_)
+          tables.push_back(loaded->at(x));
+        start_attempt(std::move(tables));
+      });
+    if (asks_leader)
+      parts_.tables.load(name, on_found, on_failure);
+    else
+      parts_.tables.load_nearby(name, on_found, on_failure);
+  }
 }
 
 void api_exchange::respond(json_writer&& out) {

@@ -40,7 +40,7 @@ struct sdk_attempt {
 /// only while it is open, and an `api_error` that they throw ends it.
 class api_exchange : public std::enable_shared_from_this<api_exchange> {
 public:
-  /// Null for a table that does not exist.
+  /// Null for a table that does not exist in the caller's region.
   using tables_handler = std::function<void(const std::vector<table_ptr>&)>;
 
   api_exchange(service_parts with, std::shared_ptr<const caller> who,
@@ -66,12 +66,14 @@ public:
 
   /// Throws an AccessDeniedException unless the caller has the right.
   void require(std::string_view table, table_right right) const;
+  /// Whether the table exists in the caller's region.
+  bool sees(const table_record& table) const;
   /// Calls `f` with the tables, in the order of `names`. It does not check
-  /// rights. The tables may come from a cache. If they turn out to be outdated,
-  /// or `f` throws at once for cached ones, `f` is called again with newer
-  /// tables, and the callbacks of its earlier call are dropped. `f` must
-  /// therefore keep the state of an attempt to itself. Writes of a batch that
-  /// are repeated in this way apply once.
+  /// rights. The tables come from the worker's cache if possible. If they turn
+  /// out to be outdated, or `f` throws at once, `f` is called again with those
+  /// of a nearby replica and then of the leader, and the callbacks of its
+  /// earlier call are dropped. `f` must therefore keep the state of an attempt
+  /// to itself. Writes of a batch that are repeated in this way apply once.
   void with_tables(std::vector<std::string> names, tables_handler f);
   /// As `with_tables`, but checks the right, and fails if the table is missing.
   void with_table(std::string name, table_right right,
@@ -97,8 +99,12 @@ public:
   }
   /// A partition has a newer schema: begins `with_tables` again.
   void reload_tables();
+  /// Whether the leader has provided the tables of this attempt.
+  bool has_current_tables() const;
 
 private:
+  /// `tables` has the record for each name, or null.
+  void start_attempt(std::vector<table_ptr> tables);
   void load_tables();
   void finish(api_response&& x);
 

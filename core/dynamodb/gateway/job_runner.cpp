@@ -7,8 +7,6 @@ namespace {
 using job_kind = table_job::kind;
 
 constexpr uint64_t save_interval_ms = 5000;
-/// Counting reads the whole table, and is not urgent.
-constexpr uint64_t count_pause_ms = 2;
 
 bool is_same_job(const table_job& x, const table_job& y) {
   return x.what == y.what && x.part == y.part;
@@ -18,35 +16,11 @@ key_span keys_of_job(uint32_t table, const table_job& x) {
   return keys_of_part(table, x.what == job_kind::purge ? x.part : 0);
 }
 
-/// The start of the items or global index at or after `key`; empty if none is.
-std::string next_counted_key(const table_schema& schema,
-                             const std::string& key) {
-  std::string result;
-  auto consider = [&](part_number part) {
-    auto keys = intersection(keys_of_part(schema.id, part), {key});
-    if (!keys.empty() && (result.empty() || keys.first < result))
-      result = keys.first;
-  };
-  consider(0);
-  for (const auto& index : schema.indexes)
-    if (!index.is_local)
-      consider(index.part);
-  return result;
-}
-
-void finish_job(table_record& x,
-                const std::map<part_number, part_statistics>& counted,
-                uint64_t now_ms) {
+void finish_job(table_record& x, uint64_t now_ms) {
   const auto& job = x.jobs.front();
   for (auto& stream : x.streams)
     if (job.what == job_kind::close_stream && stream.schema.part == job.part)
       stream.closed_ms = now_ms;
-  if (job.what == job_kind::count) {
-    x.counted_ms = now_ms;
-    x.statistics.clear();
-    for (const auto& [part, sums] : counted)
-      x.statistics.push_back(sums);
-  }
   x.jobs.erase(x.jobs.begin());
 }
 
@@ -108,7 +82,6 @@ void job_runner::renew(uint32_t table) {
       x.job = record->jobs.front();
       x.version = record->schema.version;
       x.saved_ms = data_.monotonic_ms();
-      x.counted.clear();
     }
     run_slice(table, table_job{*x.job});
   };
@@ -136,33 +109,14 @@ void job_runner::run_slice(uint32_t table, const table_job& job) {
         end_slice(table, std::move(next));
       },
       on_failure);
-  auto is_purge = job.what == job_kind::purge;
-  auto end = keys_of_part(table, is_purge ? job.part : 0).end;
-  if (!is_purge && key >= end)
-    end = keys_of_part(table, part_of_key(key)).end;
-  auto call = begin_call(is_purge ? call_kind::purge : call_kind::count,
-                         std::move(key));
-  arguments_of(call).bytes(end);
-  call.is_bulk = !is_purge;
-  auto on_reply = [this, table, is_purge, end](byte_reader reply) {
-    std::string next{reply.bytes()};
-    auto& x = running_.at(table);
-    while (reply.ok() && reply.remaining() > 0) {
-      auto part = reply.u32();
-      auto& sums
-        = x.counted.try_emplace(part, part_statistics{part}).first->second;
-      sums.items += reply.varint();
-      sums.bytes += reply.varint();
-    }
-    if (is_purge)
-      return end_slice(table, std::move(next));
-    if (next.empty())
-      return end_slice(table, next_counted_key(x.table->schema, end));
-    data_.after(count_pause_ms, [this, table, next] {
-      end_slice(table, next);
-    });
+  if (job.what != job_kind::purge)
+    return end_slice(table, {});
+  auto call = begin_call(call_kind::purge, std::move(key));
+  arguments_of(call).bytes(keys_of_job(table, job).end);
+  auto on_reply = [this, table](byte_reader reply) {
+    end_slice(table, std::string{reply.bytes()});
   };
-  send_call(data_, std::move(call), is_purge, with_reply(on_reply, on_failure));
+  send_call(data_, std::move(call), true, with_reply(on_reply, on_failure));
 }
 
 void job_runner::backfill(uint32_t table, const table_job& job,
@@ -217,24 +171,22 @@ void job_runner::end_slice(uint32_t table, std::string cursor) {
   x.job = job;
   auto is_finished = job.cursor.empty();
   auto now_ms = data_.monotonic_ms();
-  if (!is_finished
-      && (job.what == job_kind::count
-          || now_ms < x.saved_ms + save_interval_ms))
+  if (!is_finished && now_ms < x.saved_ms + save_interval_ms)
     return renew(table);
   x.saved_ms = now_ms;
   if (is_finished)
     x.job.reset();
-  auto edit = [this, job, is_finished, version = x.version,
-               counted = x.counted](table_record& record) {
-    if (record.schema.version != version || record.jobs.empty()
-        || !is_same_job(record.jobs.front(), job))
-      return false;
-    if (is_finished)
-      finish_job(record, counted, data_.date_ms());
-    else
-      record.jobs.front() = job;
-    return true;
-  };
+  auto edit
+    = [this, job, is_finished, version = x.version](table_record& record) {
+        if (record.schema.version != version || record.jobs.empty()
+            || !is_same_job(record.jobs.front(), job))
+          return false;
+        if (is_finished)
+          finish_job(record, data_.date_ms());
+        else
+          record.jobs.front() = job;
+        return true;
+      };
   tables_.update(
     table, std::move(edit),
     [this, table](const table_ptr&) {

@@ -33,7 +33,6 @@ private:
     /// The job has begun with this schema.
     uint64_t version = 0;
     uint64_t saved_ms = 0;
-    std::map<part_number, part_statistics> counted{};
     std::vector<std::function<void()>> waiters{};
   };
 

@@ -1,5 +1,7 @@
 #include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
 
+#include <algorithm>
+
 namespace covey::core::dynamodb {
 
 namespace {
@@ -46,6 +48,13 @@ std::string listed_names(const std::set<std::string>& names) {
 }
 
 } // namespace
+
+bool has_data_centre(const epoch& cluster, const std::string& name) {
+  return std::any_of(
+    cluster.members.begin(), cluster.members.end(), [&name](const member& x) {
+      return x.state != member_state::removed && x.data_centre == name;
+    });
+}
 
 keyspace_regions::keyspace_regions(const epoch& cluster, std::string name)
   : name_(std::move(name)) {

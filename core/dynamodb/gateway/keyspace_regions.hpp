@@ -8,6 +8,9 @@
 
 namespace covey::core::dynamodb {
 
+/// Whether a member that has not been removed is in this data centre.
+bool has_data_centre(const epoch& cluster, const std::string& name);
+
 class keyspace_regions {
 public:
   /// A missing keyspace has no regions.

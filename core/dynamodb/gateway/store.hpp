@@ -6,6 +6,8 @@
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
+#include "covey/core/dynamodb/gateway/known_revisions.hpp"
+#include "covey/core/dynamodb/gateway/table_record.hpp"
 #include "covey/core/dynamodb/gateway/trigger_report.hpp"
 
 #include <functional>
@@ -76,10 +78,13 @@ public:
 
   /// If so, all members run release 0.5 or later.
   virtual bool allows_stale_reads() const = 0;
-  /// Counts, from 0, the changes of the table through any worker of this node.
-  /// It may count those of other tables too.
-  virtual uint32_t local_changes(uint32_t table) const = 0;
-  virtual void count_local_change(uint32_t table) = 0;
+  // The `known_revisions` that all workers of this node share.
+  virtual table_revision known_revision(const std::string& name) const = 0;
+  virtual void note_revision(const std::string& name, table_revision found,
+                             table_revision before)
+    = 0;
+  /// Counts their changes. It takes no lock.
+  virtual uint32_t catalog_changes() const = 0;
 
   /// Whether the cluster allows a feature, as `feature_support::by_majority`
   /// decides.
@@ -89,6 +94,11 @@ public:
   /// The keyspace's size quota; 0 if it has none.
   virtual uint64_t quota_bytes() const = 0;
   virtual keyspace_regions regions() const = 0;
+  /// Whether a member of the cluster is in this data centre.
+  virtual bool has_data_centre(const std::string& name) const = 0;
+  /// The totals of the table's items and indexes, which are some seconds old.
+  /// A part that is missing is empty.
+  virtual std::vector<part_statistics> usage(uint32_t table) const = 0;
   /// Whether the operator has declared the volumes encrypted.
   virtual bool has_encrypted_disks() const = 0;
   virtual archive_state archive() const = 0;

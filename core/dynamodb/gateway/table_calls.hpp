@@ -52,7 +52,7 @@ template <class Done>
 void read_eventually(api_exchange& x, const table_record& table,
                      store_call&& call, Done done, error_handler on_error) {
   x.parts().eventual.run(
-    std::move(call), table.schema,
+    std::move(call), table,
     with_table_reply(x, std::move(done), std::move(on_error)));
 }
 

@@ -11,10 +11,6 @@ namespace {
 
 using job_kind = table_job::kind;
 
-/// Statistics last in proportion to what they cost to count.
-constexpr uint64_t lifetime_ms_per_item = 2;
-constexpr uint64_t bytes_per_lifetime_ms = 1024;
-constexpr uint64_t max_statistics_lifetime_ms = 6ULL * 3600 * 1000;
 /// These bound the size of a record.
 constexpr size_t max_retained_streams = 100;
 constexpr size_t max_jobs = 200;
@@ -98,7 +94,7 @@ void plan_new_schema(const table_schema& old, table_record& x,
 void plan_creation(table_record& x, uint32_t id, uint64_t now_ms) {
   x.schema.id = id;
   x.schema.version = version_at(now_ms);
-  x.created_ms = x.counted_ms = now_ms;
+  x.created_ms = now_ms;
   number_parts(x, now_ms);
 }
 
@@ -111,7 +107,8 @@ void plan_change(const table_record& old, table_record& next, uint64_t now_ms) {
   });
   if (next.schema.is_deleted)
     next.schema.stream.reset();
-  if (bytes_of(old.schema) == bytes_of(next.schema))
+  if (bytes_of(old.schema) == bytes_of(next.schema)
+      && old.regions == next.regions)
     return;
   plan_new_schema(old.schema, next, now_ms);
   if (next.last_part > old.last_part
@@ -131,16 +128,6 @@ void plan_stream_restart(table_record& x, uint64_t now_ms) {
   auto old = x.schema;
   x.schema.stream->part = 0;
   plan_new_schema(old, x, now_ms);
-}
-
-bool needs_count(const table_record& x, uint64_t now_ms) {
-  uint64_t lifetime_ms = 0;
-  for (const auto& part : x.statistics)
-    lifetime_ms
-      += part.items * lifetime_ms_per_item + part.bytes / bytes_per_lifetime_ms;
-  return x.jobs.empty() && !x.schema.is_deleted && !x.restored.is_in_progress
-         && x.counted_ms + std::min(lifetime_ms, max_statistics_lifetime_ms)
-              <= now_ms;
 }
 
 } // namespace covey::core::dynamodb

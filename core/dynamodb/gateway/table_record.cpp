@@ -56,14 +56,15 @@ std::string encode(const table_record& x) {
   out.u64(x.last_request.high);
   out.u64(x.last_request.low);
   const auto& source = x.restored;
-  auto uses_archive = x.recoverable_since_ms != 0 || !source.table.empty();
-  if (x.recovery_era || !x.replicas.empty() || uses_archive) {
+  auto has_recovery_fields = x.recoverable_since_ms != 0
+                             || !source.table.empty() || !x.regions.empty();
+  if (x.recovery_era || !x.replicas.empty() || has_recovery_fields) {
     out.varint(x.recovery_era.value_or(0));
     out.varint(x.last_rewound_part);
   }
-  if (!x.replicas.empty() || uses_archive)
+  if (!x.replicas.empty() || has_recovery_fields)
     out.bytes(x.replicas);
-  if (uses_archive) {
+  if (has_recovery_fields) {
     out.varint(x.recoverable_since_ms);
     out.varint(x.recovery_days);
     out.bytes(source.table);
@@ -73,6 +74,11 @@ std::string encode(const table_record& x) {
     out.u8(source.is_copy ? 1 : 0);
     out.varint(source.time_ms);
     out.u8(source.is_in_progress ? 1 : 0);
+  }
+  if (!x.regions.empty()) {
+    out.varint(x.regions.size());
+    for (const auto& region : x.regions)
+      out.bytes(region);
   }
   return result;
 }
@@ -111,6 +117,9 @@ table_record decode_table_record(std::string_view bytes) {
                   in.varint(),
                   in.u8() != 0};
   }
+  if (in.remaining() > 0)
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      x.regions.emplace(in.bytes());
   check_intact(in);
   return x;
 }

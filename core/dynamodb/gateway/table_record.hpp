@@ -6,6 +6,7 @@
 #include "covey/core/dynamodb/rows/table_schema.hpp"
 
 #include <memory>
+#include <set>
 
 namespace covey::core::dynamodb {
 
@@ -21,7 +22,7 @@ struct table_job {
     purge = 2,
     /// Waits until the stream `part` has its last record.
     close_stream = 3,
-    /// Updates the `part_statistics`.
+    /// Only release 0.5 and earlier plan it. Later ones drop it.
     count = 4,
   };
 
@@ -84,6 +85,8 @@ struct table_record {
   std::vector<table_job> jobs{};
   /// The oldest first.
   std::vector<stream_history> streams{};
+  /// Only release 0.5 and earlier use these two. They are kept because a
+  /// conditional write compares the encoded record with the stored one.
   std::vector<part_statistics> statistics{};
   uint64_t counted_ms = 0;
   /// Of the last change, so that its retry succeeds.
@@ -102,6 +105,9 @@ struct table_record {
   uint64_t recovery_days = 0;
   /// Its `table` is empty unless this table was restored.
   restore_source restored{};
+  /// The region in which the table was created, or those of its replicas. Empty
+  /// if it exists in all. A change of them gives the schema a new version.
+  std::set<std::string> regions{};
 
   bool has_job(table_job::kind what, part_number part) const;
   /// Whether a stream can still get records.

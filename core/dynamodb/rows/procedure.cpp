@@ -149,7 +149,7 @@ bool may_skip_pending_writes(call_kind x) {
   return x == call_kind::get || x == call_kind::get_eventually
          || x == call_kind::read_slice || x == call_kind::read_slice_eventually
          || x == call_kind::read_records || x == call_kind::count
-         || x == call_kind::check_version;
+         || x == call_kind::check_version || x == call_kind::find_by_name;
 }
 
 /// The argument has the kind (u8), the key (bytes), and if the call needs a

@@ -59,11 +59,16 @@ public:
   bool allows_stale_reads() const override {
     return replica.has_value();
   }
-  uint32_t local_changes(uint32_t) const override {
-    return changes;
+  dynamodb::table_revision
+  known_revision(const std::string& name) const override {
+    return revisions.of(name);
   }
-  void count_local_change(uint32_t) override {
-    ++changes;
+  void note_revision(const std::string& name, dynamodb::table_revision found,
+                     dynamodb::table_revision before) override {
+    changes += revisions.note(name, found, before) ? 1 : 0;
+  }
+  uint32_t catalog_changes() const override {
+    return changes;
   }
   bool may_use(covey::core::feature) const override {
     return !has_old_member;
@@ -76,6 +81,12 @@ public:
   }
   dynamodb::keyspace_regions regions() const override {
     return {cluster ? *cluster : keys.now, "default"};
+  }
+  bool has_data_centre(const std::string& name) const override {
+    return dynamodb::has_data_centre(cluster ? *cluster : keys.now, name);
+  }
+  std::vector<dynamodb::part_statistics> usage(uint32_t) const override {
+    return usage_of_tables;
   }
   bool has_encrypted_disks() const override {
     return is_encrypted;
@@ -137,7 +148,9 @@ public:
   uint32_t round_trip_ms = 0;
   /// Set: the keyspace has one partition, and allows stale reads of this copy.
   std::optional<memory_rows> replica;
+  dynamodb::known_revisions revisions;
   uint32_t changes = 0;
+  std::vector<dynamodb::part_statistics> usage_of_tables;
   /// Set: the `regions` are those of its keyspace "default".
   std::optional<epoch> cluster;
 
@@ -242,6 +255,7 @@ struct service_fixture {
   /// The node forgets all that it has in memory.
   void restart() {
     store.drop_pending();
+    store.revisions = {};
     service = std::make_unique<dynamodb::service>(store);
     service->start_polling();
   }

@@ -9,6 +9,7 @@
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
 #include "covey/core/dynamodb/api/tables/table_rights.hpp"
 #include "covey/core/dynamodb/gateway/backup_access.hpp"
+#include "covey/core/dynamodb/gateway/table_regions.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 
 #include <algorithm>
@@ -64,7 +65,7 @@ table_handler recovery_describer(api_exchange& x, const std::string& name) {
 void handle_describe_recovery(api_exchange& x, json_value request) {
   auto name = required_table_name(request);
   require_any_right(x, name);
-  find_table(x, name, recovery_describer(x, name));
+  find_table_nearby(x, name, recovery_describer(x, name));
 }
 
 void handle_update_recovery(api_exchange& x, json_value request) {
@@ -169,6 +170,7 @@ void begin_restore(api_exchange& x, const restore_target& target,
                    table_record table) {
   require_archiver(x);
   target.apply_to(table, x.parts().data.date_ms());
+  table.regions = regions_of_new_table(x.who().region, x.parts().data);
   create_table(x, std::move(table), [&x](const table_ptr& created) {
     const auto& data = x.parts().data;
     json_writer out;

@@ -19,6 +19,10 @@ table_record restored_table(const table_record& source, std::string name,
     index.part = 0;
   result.restored = {
     source.name, source.schema.id, source.created_ms, {}, false, time_ms, true};
+  // Replicas are not restored, so nothing tells which of several regions to
+  // keep.
+  if (source.regions.size() == 1)
+    result.regions = source.regions;
   return result;
 }
 

@@ -177,9 +177,13 @@ void apply_replica_update(table_record& table, const replica_update& update,
   auto global = decode_global_table(table.replicas);
   // Clients that do not care about regions sign with an arbitrary one. Their
   // protection stays in the table's settings.
-  if (global.replicas.empty() && regions.is_planned(region)) {
-    global.replicas[region].is_protected
-      = std::exchange(settings.is_protected, false);
+  if (global.replicas.empty()) {
+    auto first = table.regions;
+    if (regions.is_planned(region))
+      first.insert(region);
+    for (const auto& name : first)
+      global.replicas[name].is_protected = settings.is_protected;
+    settings.is_protected = settings.is_protected && first.empty();
     table.settings = encode(settings);
   }
   if (!global.has_replica_outside(region))
@@ -194,6 +198,10 @@ void apply_replica_update(table_record& table, const replica_update& update,
     refuse("A witness needs a replica in another region, and "
            "MultiRegionConsistency set to STRONG");
   table.replicas = encode(global);
+  // A table that exists in all regions stays so.
+  if (!std::exchange(table.regions, {}).empty())
+    for (const auto& entry : global.replicas)
+      table.regions.insert(entry.first);
   if (is_global)
     return;
   table.settings = encode(settings_in_region(table, region));

@@ -15,9 +15,9 @@ namespace covey::core::dynamodb {
 namespace {
 
 void write_statistics(json_writer& out, const table_record& table,
-                      part_number part) {
+                      part_number part, const store& data) {
   part_statistics found;
-  for (const auto& x : table.statistics)
+  for (const auto& x : data.usage(table.schema.id))
     if (x.part == part)
       found = x;
   out.name(part == 0 ? "TableSizeBytes" : "IndexSizeBytes")
@@ -36,10 +36,11 @@ void write_definitions(json_writer& out, const table_schema& schema) {
 
 /// Writes the members that local and global indexes share.
 void write_index(json_writer& out, const table_record& table,
-                 const index_schema& index, std::string_view region) {
+                 const index_schema& index,
+                 const description_context& context) {
   out.name("IndexName").string(index.name);
   out.name("IndexArn")
-    .string(table_arn(region, table.name) + "/index/" + index.name);
+    .string(table_arn(context.region, table.name) + "/index/" + index.name);
   write_key_schema(out, index.keys);
   out.name("Projection").begin_object();
   out.name("ProjectionType").string(name_of(index.projects));
@@ -50,11 +51,11 @@ void write_index(json_writer& out, const table_record& table,
     out.end_array();
   }
   out.end_object();
-  write_statistics(out, table, index.part);
+  write_statistics(out, table, index.part, context.data);
 }
 
 void write_local_indexes(json_writer& out, const table_record& table,
-                         std::string_view region) {
+                         const description_context& context) {
   const auto& indexes = table.schema.indexes;
   auto is_local = [](const index_schema& x) {
     return x.is_local;
@@ -65,7 +66,7 @@ void write_local_indexes(json_writer& out, const table_record& table,
   for (const auto& index : indexes) {
     if (!index.is_local)
       continue;
-    write_index(out.begin_object(), table, index, region);
+    write_index(out.begin_object(), table, index, context);
     out.end_object();
   }
   out.end_array();
@@ -98,7 +99,7 @@ void write_global_indexes(json_writer& out, const table_record& table,
   for (const auto& index : listed.schema.indexes) {
     if (index.is_local)
       continue;
-    write_index(out.begin_object(), listed, index, context.region);
+    write_index(out.begin_object(), listed, index, context);
     write_index_status(out, table, index, context);
     write_capacity(out, throughput[index.name], context.now_ms);
     out.end_object();
@@ -185,10 +186,10 @@ void write_description(json_writer& out, const table_record& table,
     write_definitions(out, context.before != nullptr ? context.before->schema
                                                      : table.schema);
     write_key_schema(out, table.schema.keys);
-    write_local_indexes(out, table, context.region);
+    write_local_indexes(out, table, context);
     write_global_indexes(out, table, settings, context);
   }
-  write_statistics(out, table, 0);
+  write_statistics(out, table, 0, context.data);
   write_stream(out, table, context.region);
   write_settings(out, settings, context);
   write_replicas(out, table, context.region, context.data);
@@ -197,7 +198,7 @@ void write_description(json_writer& out, const table_record& table,
 
 void write_features(json_writer& out, const table_record& table,
                     const description_context& context) {
-  write_local_indexes(out, table, context.region);
+  write_local_indexes(out, table, context);
   write_global_indexes(out, table, decode_table_settings(table.settings),
                        context);
   if (const auto& stream = table.schema.stream) {

@@ -9,7 +9,7 @@
 #include "covey/core/dynamodb/api/tables/table_update.hpp"
 #include "covey/core/dynamodb/gateway/backup_access.hpp"
 #include "covey/core/dynamodb/gateway/catalog_access.hpp"
-#include "covey/core/dynamodb/gateway/store.hpp"
+#include "covey/core/dynamodb/gateway/table_regions.hpp"
 
 namespace covey::core::dynamodb {
 
@@ -73,7 +73,7 @@ table_handler responder(api_exchange& x, const target& table,
 
 void inspect(api_exchange& x, const target& table, member_writer write) {
   require_any_right(x, table.name);
-  find_table(x, table.name, responder(x, table, std::move(write)));
+  find_table_nearby(x, table.name, responder(x, table, std::move(write)));
 }
 
 void change(api_exchange& x, const target& table,
@@ -98,6 +98,7 @@ void handle_create_table(api_exchange& x, json_value request) {
   auto wanted = read_new_table(request, x.parts().data.date_ms());
   auto replicas = read_replica_update(request);
   x.require(wanted.name, table_right::admin);
+  wanted.regions = regions_of_new_table(x.who().region, x.parts().data);
   apply_replica_update(wanted, replicas, x.who().region, x.parts().data);
   auto done = responder(x, by_name(wanted.name),
                         description(x, "TableDescription", "CREATING"));
@@ -105,10 +106,8 @@ void handle_create_table(api_exchange& x, json_value request) {
 }
 
 void handle_describe_table(api_exchange& x, json_value request) {
-  auto table = by_name(required_table_name(request));
-  require_any_right(x, table.name);
-  find_counted_table(x, table.name,
-                     responder(x, table, description(x, "Table", "ACTIVE")));
+  inspect(x, by_name(required_table_name(request)),
+          description(x, "Table", "ACTIVE"));
 }
 
 /// DynamoDB keeps a table ACTIVE while it changes the other options.
@@ -171,26 +170,22 @@ void handle_list_tables(api_exchange& x, json_value request) {
     = check.integer(request.find("Limit"), "limit", 1, max_listed_tables)
         .value_or(max_listed_tables);
   check.finish();
-  list_table_names(x, after,
-                   [&x, limit](const std::vector<std::string>& names) {
-                     json_writer out;
-                     out.begin_object().name("TableNames").begin_array();
-                     int64_t count = 0;
-                     std::string_view last;
-                     for (const auto& name : names) {
-                       if (!may_describe(x.who(), name))
-                         continue;
-                       if (++count > limit)
-                         break;
-                       out.string(name);
-                       last = name;
-                     }
-                     out.end_array();
-                     if (count > limit)
-                       out.name("LastEvaluatedTableName").string(last);
-                     out.end_object();
-                     x.respond(std::move(out));
-                   });
+  auto page = static_cast<size_t>(limit);
+  auto accepts = [&x](const std::string& name) {
+    return may_describe(x.who(), name);
+  };
+  auto respond = [&x, page](const std::vector<std::string>& names) {
+    json_writer out;
+    out.begin_object().name("TableNames").begin_array();
+    for (size_t i = 0; i < std::min(page, names.size()); ++i)
+      out.string(names[i]);
+    out.end_array();
+    if (names.size() > page)
+      out.name("LastEvaluatedTableName").string(names[page - 1]);
+    out.end_object();
+    x.respond(std::move(out));
+  };
+  list_table_names(x, {after, page + 1, accepts}, respond);
 }
 
 void handle_tag_resource(api_exchange& x, json_value request) {
