@@ -30,11 +30,10 @@ void handle_report_trigger(api_exchange& x, json_value request) {
   check.text(name, "name", 3, max_trigger_name_length);
   report.delivered = number("Delivered");
   report.set_aside = number("SetAside");
-  report.lag_ms = number("StalledMillis");
-  // The record's time is the cluster's, so the trigger's clock does not matter.
+  // That time is the cluster's, so the trigger's clock does not matter.
   auto now = x.parts().data.date_ms();
-  if (auto oldest = number("OldestRecordMillis"); oldest != 0 && oldest < now)
-    report.lag_ms = std::max(report.lag_ms, now - oldest);
+  if (auto until = number("DeliveredUntilMillis"); until != 0 && until < now)
+    report.lag_ms = now - until;
   if (auto problem = request.find("Problem"))
     report.problem
       = printable_text(problem->as_string(), max_trigger_problem_bytes);

@@ -31,7 +31,7 @@ event_batch shard_delivery::next_batch() const {
       result.json += ',';
     }
     result.json += x.json;
-    numbers.push_back(x.sequence_number);
+    numbers.push_back(x.sequence);
   }
   result.json += "]}";
   return result;
@@ -52,6 +52,7 @@ uint64_t shard_delivery::settle(size_t size, const batch_outcome& outcome) {
 }
 
 void shard_delivery::drop(size_t count) {
+  handled_sequence_ = pending_.at(count - 1).sequence;
   pending_.erase(pending_.begin(),
                  pending_.begin() + static_cast<std::ptrdiff_t>(count));
   suspects_ -= std::min(suspects_, count);

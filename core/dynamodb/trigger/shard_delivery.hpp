@@ -3,8 +3,8 @@
 
 #pragma once
 
+#include "covey/core/dynamodb/client/stream_messages.hpp"
 #include "covey/core/dynamodb/trigger/function_reply.hpp"
-#include "covey/core/dynamodb/trigger/lambda_event.hpp"
 
 #include <deque>
 
@@ -28,16 +28,19 @@ struct event_batch {
 /// fault is alone, and only failures of that record alone count against it.
 class shard_delivery {
 public:
-  explicit shard_delivery(delivery_limits limits) : limits_(limits) {}
+  shard_delivery(std::vector<received_record> records, delivery_limits limits)
+    : limits_(limits), pending_(std::make_move_iterator(records.begin()),
+                                std::make_move_iterator(records.end())) {}
 
-  void add(event_record x) {
-    pending_.push_back(std::move(x));
+  /// Of the last record that was delivered or dropped. Empty if there is none.
+  const std::string& handled_sequence() const {
+    return handled_sequence_;
   }
   bool empty() const {
     return pending_.empty();
   }
   // All below require a record.
-  const event_record& oldest() const {
+  const received_record& oldest() const {
     return pending_.front();
   }
   event_batch next_batch() const;
@@ -61,7 +64,8 @@ private:
   void drop(size_t count);
 
   delivery_limits limits_;
-  std::deque<event_record> pending_;
+  std::deque<received_record> pending_;
+  std::string handled_sequence_;
   /// So many records at the front include one that has failed. 0: none has.
   size_t suspects_ = 0;
   uint32_t attempts_ = 0;

@@ -1,0 +1,33 @@
+// Posts events to a function's URL.
+
+#pragma once
+
+#include "covey/client/trigger/trigger_arguments.hpp"
+#include "covey/core/dynamodb/trigger/function_reply.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace covey::client {
+
+/// The lines of --headers-file. Throws a `table_error` if it or --post-ca
+/// cannot be used.
+std::vector<std::string> read_function_headers(const trigger_arguments& given);
+
+/// For one thread at a time. It keeps its connection open, follows no redirects
+/// and uses no proxy.
+class function_client {
+public:
+  function_client(const trigger_arguments& given,
+                  const std::vector<std::string>& headers);
+
+  /// Ends within a second once `is_stopped` is true.
+  core::dynamodb::function_response
+  post(const std::string& event, const std::function<bool()>& is_stopped);
+
+private:
+  std::unique_ptr<void, void (*)(void*)> headers_;
+  std::unique_ptr<void, void (*)(void*)> curl_;
+};
+
+} // namespace covey::client
