@@ -125,7 +125,7 @@ string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/"
   "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
-  "client/(archive|backup|command|common|description|dynamodb|import|migration)/" "messages/ini/"
+  "client/(archive|backup|command|common|description|dynamodb|import|migration|trigger)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/|.*_reference)"
   "runtime/(allocator_watch|audit_log|control_groups|disk_repair|logging|node\\.|security|systemd|warning|wiring)")
@@ -330,7 +330,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
                 LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>
                       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ZLIB::ZLIB)
   # Not part of covey_command, which is installed and must not need simdjson.
-  file(GLOB sources CONFIGURE_DEPENDS client/dynamodb/*.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS client/dynamodb/*.cpp client/trigger/*.cpp)
   covey_library(table_import ${sources}
                 LINKS covey_archive covey_command covey_dynamodb nlohmann_json::nlohmann_json)
   # Likewise, and only this program needs libcurl.

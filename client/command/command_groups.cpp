@@ -23,7 +23,7 @@ const std::vector<command_group>& command_groups() {
       "moves", "cancel", "autoscale", "repair", "compact", "accept-loss"}},
     {"back up and move data",
      {"backup", "verify", "restore", "import", "copy-table", "export",
-      "changes"}},
+      "changes", "trigger"}},
     {"read and write keys",
      {"get", "set", "put", "delete", "keys", "count", "increment", "transact",
       "expire", "persist", "counter", "map", "set-add", "set-remove",

@@ -3,6 +3,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/dynamodb/table_import.hpp"
+#include "covey/client/trigger/trigger.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/fatal_signals.hpp"
 
@@ -32,6 +33,8 @@ int run(const options& opts) {
     end(opts, run_watch(opts));
   if (opts.command == "verify")
     end(opts, run_verify(opts));
+  if (opts.command == "trigger")
+    end(opts, run_trigger(opts.trigger));
   if (opts.command == "certs")
     end(opts, run_certs(opts));
   if (!opts.import.table_import.table.empty())

@@ -70,6 +70,7 @@ CLI::Option* add_endpoint_options(CLI::App& command, const std::string& name,
                                   endpoint_options& out);
 
 void add_copy_table(CLI::App& app, table_copy_arguments& out);
+void add_trigger(CLI::App& app, trigger_arguments& out);
 
 void add_user_command(CLI::App& app, options& out);
 

@@ -370,6 +370,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_transact(app, out);
   add_import(app, out.import, raw);
   add_copy_table(app, out.table_copy);
+  add_trigger(app, out.trigger);
   auto& dump
     = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
                   "Example:\n  covey --keyspace users export > users.jsonl");
@@ -516,7 +517,8 @@ void check(options& out, const raw_options& raw) {
   check_table_import(out.import.table_import, out.tls);
   check_cluster_options(out, raw.cluster,
                         !out.import.table_import.key.id.empty()
-                          || out.command == "copy-table");
+                          || out.command == "copy-table"
+                          || out.command == "trigger");
   if (raw.ttl_s != 0)
     out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
   if (raw.strict)
@@ -553,7 +555,8 @@ void check(options& out, const raw_options& raw) {
 void share_common_arguments(options& out) {
   const common_arguments& given = out;
   for (auto* part : std::initializer_list<common_arguments*>{
-         &out.backup, &out.restore, &out.verify, &out.import, &out.table_copy})
+         &out.backup, &out.restore, &out.verify, &out.import, &out.table_copy,
+         &out.trigger})
     *part = given;
 }
 

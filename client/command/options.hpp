@@ -6,6 +6,7 @@
 #include "covey/client/common/common_arguments.hpp"
 #include "covey/client/dynamodb/table_copy_arguments.hpp"
 #include "covey/client/import/import_arguments.hpp"
+#include "covey/client/trigger/trigger_arguments.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
@@ -146,6 +147,7 @@ struct options : common_arguments {
   verify_arguments verify;
   import_arguments import;
   table_copy_arguments table_copy;
+  trigger_arguments trigger;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

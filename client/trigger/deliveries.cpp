@@ -19,8 +19,7 @@ constexpr size_t max_held_pages = 64;
 /// AWS throttles a shard that is read more often.
 constexpr uint32_t min_aws_poll_ms = 250;
 
-core::dynamodb::delivery_limits
-delivery_limits_of(const trigger_arguments& x) {
+core::dynamodb::delivery_limits delivery_limits_of(const trigger_arguments& x) {
   auto sets_aside = !x.set_aside_file.empty() || !x.set_aside_table.empty();
   return {x.batch_size, sets_aside ? x.attempts : 0};
 }

@@ -58,10 +58,9 @@ void prepare_own_table(dynamodb_connection& link, const std::string& table,
       auto found = core::dynamodb::required_member(
         document.parse(response.text), "Table");
       if (!has_string_keys(found, keys))
-        throw table_error{
-          std::string{"the table "}.append(table).append(
-            " has other keys than the trigger needs" + advice),
-          exits::rejected};
+        throw table_error{std::string{"the table "}.append(table).append(
+                            " has other keys than the trigger needs" + advice),
+                          exits::rejected};
       if (core::dynamodb::text_member(found, "TableStatus") != "CREATING")
         return;
     } else if (response.error_type == core::dynamodb::not_found_error) {

@@ -38,8 +38,8 @@ uint64_t lease_clock_ms() {
 
 trigger_lease::trigger_lease(const trigger_arguments& given,
                              dynamodb_connection& link)
-  : given_(given), link_(link),
-    address_{given.checkpoint_table, given.trigger()},
+  : given_(given),
+    link_(link), address_{given.checkpoint_table, given.trigger()},
     own_name_(name_of_this_copy()) {}
 
 dynamodb_response trigger_lease::call(const char* operation,
@@ -53,7 +53,8 @@ dynamodb_response trigger_lease::call(const char* operation,
              + " has failed: "
              + (result.error_type.empty() ? "" : result.error_type + ": ")
              + result.text;
-  if (previous.empty() && (held_.lease_ms != 0 || !is_refused_lease_call(result)))
+  if (previous.empty()
+      && (held_.lease_ms != 0 || !is_refused_lease_call(result)))
     print_warning(given_.command, for_terminal(problem_));
   return result;
 }

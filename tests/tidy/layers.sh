@@ -159,7 +159,7 @@ grep -HnE '^#include ("|<CLI|<nlohmann)' client/*.?pp | grep -vE "#include \"cov
 # The folders of the command, from the bottom up. Each includes only the library, itself and the
 # folders before it. Only client/command can therefore use `options`, the whole command line.
 below=$library
-for layer in common backup import migration description archive dynamodb command; do
+for layer in common backup import migration description archive dynamodb trigger command; do
   below="$below|client/$layer/"
   allow client/$layer "$below" ''
 done

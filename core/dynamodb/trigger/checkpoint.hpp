@@ -51,8 +51,8 @@ std::string renew_lease_request(const checkpoint_address& at,
 std::string remove_checkpoint_request(const checkpoint_address& at,
                                       const trigger_checkpoint& seen);
 
-/// How long after sending a write that succeeds its holder may post records. The
-/// rest of the lease allows for clocks that run at different rates.
+/// How long after sending a write that succeeds its holder may post records.
+/// The rest of the lease allows for clocks that run at different rates.
 constexpr uint64_t usable_lease_ms(uint64_t lease_ms) {
   return lease_ms / 5 * 4;
 }
