@@ -12,6 +12,7 @@
 #include "covey/core/dynamodb/values/attribute_json.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 namespace covey::core::dynamodb {
@@ -211,8 +212,8 @@ void describe_shards(api_exchange& x, const std::shared_ptr<shard_page>& page) {
     return;
   }
   auto next = page->stream.address(page->shards[page->ends.size()]);
-  read_last_sequence(x, next, [&x, page](uint64_t last) {
-    page->ends.push_back(last);
+  read_shard(x, {next}, [&x, page](const shard_slice& slice) {
+    page->ends.push_back(slice.last);
     describe_shards(x, page);
   });
 }
@@ -260,27 +261,21 @@ std::string iterator_at(const api_exchange& x, const shard_position& at) {
 }
 
 /// Reads the records that follow the position, and fails if the first has been
-/// trimmed. `last` is the shard's last sequence at an earlier time.
-void read_from(api_exchange& x, const shard_position& at, uint64_t last,
-               uint32_t limit,
-               std::function<void(const std::vector<stream_record>&)> done) {
-  auto after = at.after.value_or(0);
-  if (after > last)
-    refuse("Invalid ShardIterator: a restore or recovery has removed its "
-           "position; continue with the table's LatestStreamArn");
-  if (after == last) {
-    done({});
-    return;
-  }
-  auto check = [after, is_exact = at.after.has_value(), done = std::move(done)](
-                 const std::vector<stream_record>& records) {
-    if (is_exact && (records.empty() || records.front().sequence != after + 1))
-      throw api_error{"TrimmedDataAccessException",
-                      "The operation attempted to read past the oldest stream "
-                      "record in a shard."};
-    done(records);
-  };
-  read_records(x, at.stream.address(at.shard), after, limit, std::move(check));
+/// trimmed. `gone` is the error for a position beyond the shard's end.
+void read_from(api_exchange& x, const shard_position& at, uint32_t limit,
+               const char* gone, std::function<void(const shard_slice&)> done) {
+  // Only the leader knows where a closed shard ends.
+  shard_read read{at.stream.address(at.shard), at.after.value_or(0), limit,
+                  !at.stream.is_closed()};
+  read_shard(
+    x, read,
+    [after = at.after, gone, done = std::move(done)](const shard_slice& slice) {
+      if (after && *after > slice.last)
+        refuse(gone);
+      if (after && *after != slice.start())
+        throw trimmed_data_error();
+      done(slice);
+    });
 }
 
 void respond_with_iterator(api_exchange& x, const shard_position& at) {
@@ -300,27 +295,75 @@ uint32_t find_shard(const stream_history& stream, const std::string& id) {
                   "Requested resource not found: Shard does not exist"};
 }
 
-/// `type` is any ShardIteratorType but TRIM_HORIZON.
-void seek(api_exchange& x, const shard_position& start, const std::string& type,
-          const std::string& number) {
-  auto done = [&x, at = start, type, number](uint64_t last) mutable {
-    auto sequence = type == "LATEST" ? last
-                                     : parse_sequence_number(at.stream.history,
-                                                             at.shard, number);
-    if (!sequence)
-      refuse("Invalid SequenceNumber for the shard");
-    if (*sequence > last)
-      refuse("Invalid SequenceNumber for the shard: a restore or recovery has "
-             "removed it; continue with the table's LatestStreamArn");
-    // A shard outlives its records, so its StartingSequenceNumber stands for
-    // the oldest record that it still has.
-    if (*sequence != 0 || type == "LATEST")
-      at.after = *sequence - (type == "AT_SEQUENCE_NUMBER" ? 1 : 0);
-    read_from(x, at, last, 1, [&x, at](const std::vector<stream_record>&) {
-      respond_with_iterator(x, at);
-    });
-  };
-  read_last_sequence(x, start.stream.address(start.shard), std::move(done));
+constexpr const char* sequence_is_gone
+  = "Invalid SequenceNumber for the shard: a restore or recovery has removed it"
+    "; continue with the table's LatestStreamArn";
+
+/// The iterator names the oldest record, so that its reader notices a trim.
+void seek_oldest(api_exchange& x, const shard_position& start) {
+  read_from(x, start, 1, sequence_is_gone,
+            [&x, at = start](const shard_slice& slice) mutable {
+              at.after = slice.start();
+              // The records of release 0.5 expire one by one, so the oldest one
+              // of a busy shard would always be gone before it is read.
+              if (!slice.records.empty() && slice.start() != 0
+                  && slice.records.front().latest_earlier_ms == 0
+                  && slice.records.front().time_ms + stream_retention_ms
+                       < x.parts().data.date_ms() + iterator_lifetime_ms)
+                at.after.reset();
+              respond_with_iterator(x, at);
+            });
+}
+
+void seek_latest(api_exchange& x, const shard_position& start) {
+  read_shard(x, {start.stream.address(start.shard)},
+             [&x, at = start](const shard_slice& slice) mutable {
+               at.after = slice.last;
+               respond_with_iterator(x, at);
+             });
+}
+
+void seek_time(api_exchange& x, const shard_position& start, uint64_t time_ms) {
+  find_time_in_shard(x, start.stream.address(start.shard), time_ms,
+                     [&x, at = start](uint64_t after) mutable {
+                       at.after = after;
+                       respond_with_iterator(x, at);
+                     });
+}
+
+void seek_sequence(api_exchange& x, shard_position at,
+                   const std::string& number, bool is_included) {
+  auto sequence = parse_sequence_number(at.stream.history, at.shard, number);
+  if (!sequence)
+    refuse("Invalid SequenceNumber for the shard");
+  // A shard outlives its records, so its StartingSequenceNumber stands for the
+  // oldest record that it still has.
+  if (*sequence == 0 && is_included)
+    return seek_oldest(x, at);
+  at.after = *sequence - (is_included ? 1 : 0);
+  read_from(x, at, 1, sequence_is_gone,
+            [&x, at, is_included](const shard_slice& slice) {
+              if (is_included && slice.records.empty())
+                refuse(sequence_is_gone);
+              respond_with_iterator(x, at);
+            });
+}
+
+/// Refuses a parameter that the iterator's type needs and lacks, or has no use
+/// for.
+void check_presence(const std::string& name, bool is_needed, bool is_given) {
+  if (is_needed && !is_given)
+    refuse_parameter(name + " cannot be null");
+  if (!is_needed && is_given)
+    refuse_parameter(name + " should not be passed for this iterator type");
+}
+
+uint64_t read_timestamp_ms(json_value x) {
+  constexpr double max_seconds = 1e12;
+  auto seconds = x.as_double();
+  if (seconds < 0 || seconds > max_seconds)
+    refuse_parameter("Timestamp must be a number of seconds since 1970");
+  return static_cast<uint64_t>(std::llround(seconds * 1000));
 }
 
 void handle_get_shard_iterator(api_exchange& x, json_value request) {
@@ -331,24 +374,31 @@ void handle_get_shard_iterator(api_exchange& x, json_value request) {
   auto type = check.one_of(
     check.required(request.find("ShardIteratorType"), "shardIteratorType"),
     "shardIteratorType",
-    {"AFTER_SEQUENCE_NUMBER", "LATEST", "AT_SEQUENCE_NUMBER", "TRIM_HORIZON"});
+    {"AFTER_SEQUENCE_NUMBER", "LATEST", "AT_SEQUENCE_NUMBER", "TRIM_HORIZON",
+     "AT_TIMESTAMP"});
   auto number
     = check.text(request.find("SequenceNumber"), "sequenceNumber", 21, 40);
   check.finish();
-  auto needs_number = type != "LATEST" && type != "TRIM_HORIZON";
-  if (needs_number && number.empty())
-    refuse_parameter("SequenceNumber cannot be null");
-  if (!needs_number && !number.empty())
-    refuse_parameter(
-      "SequenceNumber should not be passed for this iterator type");
+  auto timestamp = request.find("Timestamp");
+  check_presence("SequenceNumber",
+                 type == "AT_SEQUENCE_NUMBER"
+                   || type == "AFTER_SEQUENCE_NUMBER",
+                 !number.empty());
+  check_presence("Timestamp", type == "AT_TIMESTAMP", timestamp.has_value());
+  auto time_ms = timestamp ? read_timestamp_ms(*timestamp) : 0;
   x.require(name.table, table_right::read);
-  find_stream(x, name, [&x, id, type, number](const table_stream& stream) {
-    shard_position start{stream, find_shard(stream.history, id)};
-    if (type == "TRIM_HORIZON")
-      respond_with_iterator(x, start);
-    else
-      seek(x, start, type, number);
-  });
+  find_stream(x, name,
+              [&x, id, type, number, time_ms](const table_stream& stream) {
+                shard_position start{stream, find_shard(stream.history, id)};
+                if (type == "TRIM_HORIZON")
+                  seek_oldest(x, start);
+                else if (type == "LATEST")
+                  seek_latest(x, start);
+                else if (type == "AT_TIMESTAMP")
+                  seek_time(x, start, time_ms);
+                else
+                  seek_sequence(x, start, number, type == "AT_SEQUENCE_NUMBER");
+              });
 }
 
 void write_record(json_writer& out, const shard_position& at,
@@ -388,17 +438,16 @@ void write_record(json_writer& out, const shard_position& at,
   out.end_object().end_object();
 }
 
-void respond_with_records(api_exchange& x, shard_position at, uint64_t last,
-                          const std::vector<stream_record>& records) {
+void respond_with_records(api_exchange& x, shard_position at,
+                          const shard_slice& slice) {
   json_writer out;
   out.begin_object().name("Records").begin_array();
-  for (const auto& record : records)
+  for (const auto& record : slice.records)
     write_record(out, at, record, x.who().region);
   out.end_array();
-  auto after
-    = records.empty() ? at.after.value_or(last) : records.back().sequence;
+  auto after = slice.start() + slice.records.size();
   at.after = after;
-  if (!at.stream.is_closed() || after < last)
+  if (!at.stream.is_closed() || after < slice.last)
     out.name("NextShardIterator").string(iterator_at(x, at));
   out.end_object();
   x.respond(std::move(out));
@@ -434,13 +483,12 @@ void handle_get_records(api_exchange& x, json_value request) {
   find_streams(
     x, iterator.table, [&x, iterator, limit](const stream_list& streams) {
       auto at = locate(iterator, streams);
-      read_last_sequence(
-        x, at.stream.address(at.shard), [&x, at, limit](uint64_t last) {
-          read_from(x, at, last, limit,
-                    [&x, at, last](const std::vector<stream_record>& records) {
-                      respond_with_records(x, at, last, records);
-                    });
-        });
+      read_from(x, at, limit,
+                "Invalid ShardIterator: a restore or recovery has removed its "
+                "position; continue with the table's LatestStreamArn",
+                [&x, at](const shard_slice& slice) {
+                  respond_with_records(x, at, slice);
+                });
     });
 }
 

@@ -28,7 +28,7 @@ struct shard_iterator {
   uint64_t stream_created_ms = 0;
   uint32_t shard = 0;
   /// The sequence before the next record. Nothing: the oldest record that is
-  /// retained at the time of the read.
+  /// retained at the time of the read, which hides a trim before that read.
   std::optional<uint64_t> after{};
   uint64_t issued_ms = 0;
 };

@@ -162,6 +162,8 @@ stream_record decode_stream_record(std::string_view bytes) {
                   read_item(in),
                   read_optional_item(in),
                   read_optional_item(in)};
+  if (in.remaining() > 0)
+    x.latest_earlier_ms = in.varint();
   check_intact(in);
   return x;
 }

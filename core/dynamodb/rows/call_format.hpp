@@ -145,7 +145,8 @@ received_write read_request(byte_reader& in);
 void write_outcome_to(byte_writer& out, const write_outcome& x);
 write_outcome read_outcome(byte_reader& in);
 
-/// Without the sequence number, which its shard puts before these bytes.
+/// Its shard puts the sequence number before these bytes, and
+/// `latest_earlier_ms` after them.
 std::string encode(const stream_record& x);
 stream_record decode_stream_record(std::string_view bytes);
 /// As `decode_stream_record(bytes).time_ms`, without decoding the items.

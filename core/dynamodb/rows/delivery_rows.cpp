@@ -11,6 +11,9 @@ constexpr size_t max_taken_bytes = 2 << 20;
 constexpr size_t max_record_page_bytes = 1 << 20;
 /// A shard asks to be trimmed whenever it has grown by this much.
 constexpr uint64_t trim_step_bytes = 1 << 20;
+/// Records expire at multiples of this. If they expired one by one, the oldest
+/// record of a busy shard would be gone before a TRIM_HORIZON iterator is used.
+constexpr uint64_t record_expiry_step_ms = 60'000;
 /// Writes are throttled while both of these are exceeded.
 constexpr uint64_t max_lag_ms = 10'000;
 constexpr uint64_t max_unthrottled_deliveries = 10'000;
@@ -25,16 +28,18 @@ struct shard_counter {
   uint64_t position = 0;
   /// Release 0.4 does not store it.
   uint64_t end_offset = 0;
+  /// The latest time of any record. Release 0.5 does not store it.
+  uint64_t latest_ms = 0;
 };
 
 shard_counter counter_of(database& db, std::string_view key) {
   auto value = value_of_key(db, key);
   byte_reader in{value};
-  return {in.varint(), in.varint(), in.varint()};
+  return {in.varint(), in.varint(), in.varint(), in.varint()};
 }
 
 void append_record(leader_call& call, const delivery& x) {
-  auto [sequence, position, offset] = counter_of(call.db, x.key);
+  auto [sequence, position, offset, latest_ms] = counter_of(call.db, x.key);
   // A split may have begun at the key of a record that was never committed.
   auto key = stream_record_key(x.key, ++position);
   if (!call.serves(key)) {
@@ -48,15 +53,33 @@ void append_record(leader_call& call, const delivery& x) {
   byte_writer{record}.varint(++sequence);
   auto counter = record;
   record += x.value;
+  byte_writer{record}.varint(latest_ms);
+  if (latest_ms == 0 && sequence > 1)
+    latest_ms = call.now_ms();
   auto end_offset = offset + key.size() + record.size();
   if (end_offset / trim_step_bytes != offset / trim_step_bytes)
     call.notes.grown_streams.insert(table_of_key(x.key));
   byte_writer{counter}.varint(position);
   byte_writer{counter}.varint(end_offset);
-  store_key(call.db, with_end_offset(std::move(key), end_offset),
-            std::move(record),
-            call.db.context().latest_ms() + stream_retention_ms);
+  byte_writer{counter}.varint(std::max(latest_ms, time_of_record(record)));
+  auto kept_until_ms = call.db.context().latest_ms() + stream_retention_ms;
+  store_key(
+    call.db, with_end_offset(std::move(key), end_offset), std::move(record),
+    (kept_until_ms / record_expiry_step_ms + 1) * record_expiry_step_ms);
   store_key(call.db, x.key, std::move(counter));
+}
+
+/// Appends up to `limit` records that follow the sequence number `after` to
+/// `out`. Returns the rest of the range.
+key_span scan_records(database& db, key_span keys, uint64_t after,
+                      uint64_t limit, std::string& out) {
+  return scan_slice(db, std::move(keys), false,
+                    [&](std::string_view, std::string_view value) {
+                      if (byte_reader{value}.varint() <= after)
+                        return true;
+                      byte_writer{out}.bytes(value);
+                      return --limit > 0 && out.size() < max_record_page_bytes;
+                    });
 }
 
 void apply(leader_call& call, delivery x) {
@@ -222,6 +245,17 @@ void read_counter(leader_call& call) {
   auto counter = counter_of(call.db, call.key);
   call.out().varint(counter.sequence);
   call.out().varint(counter.end_offset);
+  call.out().varint(counter.latest_ms);
+  if (call.in.remaining() == 0)
+    return;
+  auto after = call.in.varint();
+  auto limit = call.in.varint();
+  if (after >= counter.sequence || limit == 0)
+    return;
+  // A record's position is never less than its sequence number.
+  if (auto first = stream_record_key(call.key, after + 1); call.serves(first))
+    scan_records(call.db, {std::move(first), std::string{call.key}}, after,
+                 limit, call.reply);
 }
 
 void close_shard(leader_call& call) {
@@ -233,16 +267,9 @@ void close_shard(leader_call& call) {
 void read_records(leader_call& call) {
   key_span keys{std::string{call.key}, std::string{call.in.bytes()}};
   auto after = call.in.varint();
-  auto room = call.in.varint();
+  auto limit = call.in.varint();
   std::string records;
-  auto rest
-    = scan_slice(call.db, std::move(keys), false,
-                 [&](std::string_view, std::string_view value) {
-                   if (byte_reader{value}.varint() <= after)
-                     return true;
-                   byte_writer{records}.bytes(value);
-                   return --room > 0 && records.size() < max_record_page_bytes;
-                 });
+  auto rest = scan_records(call.db, std::move(keys), after, limit, records);
   call.out().bytes(rest.empty() ? std::string{} : rest.first);
   call.out().raw(records);
 }

@@ -46,8 +46,11 @@ void deliver(leader_call& call);
 /// first.
 void check_deliveries(leader_call& call);
 
-/// Replies with the sequence number and the end offset of the shard's last
-/// record (varints).
+/// May take a sequence number and a limit (varints). Replies with the sequence
+/// number and the end offset of the shard's last record, and the latest time of
+/// any record (varints). The records after the given number follow (bytes) if
+/// this partition has them. Release 0.5 replies with only the first two
+/// numbers.
 void read_counter(leader_call& call);
 /// Makes the counter expire after the shard's last record.
 void close_shard(leader_call& call);

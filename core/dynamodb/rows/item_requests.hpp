@@ -116,6 +116,10 @@ struct stream_record {
   /// As the stream's view asks for them.
   std::optional<item> old{};
   std::optional<item> next{};
+  /// The latest `time_ms` of all earlier records of the shard, which are not in
+  /// the order of their times. 0 if there are none, or release 0.5 stored this
+  /// record or the one before.
+  uint64_t latest_earlier_ms = 0;
 };
 
 struct shard_address {
