@@ -1,5 +1,6 @@
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 
+#include "covey/actors/dynamodb/http_encoding.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/dynamodb/api/cors.hpp"
 #include "covey/core/dynamodb/gateway/calls.hpp"
@@ -225,6 +226,14 @@ void dynamodb_session::call_service(const http_request& request,
       403, access_denied,
       "Requests from web pages are refused while access "
       "control is off, unless their origin is in dynamodb.allowed-origins"));
+  // The signature covers the body as it was sent.
+  auto body = request.body;
+  std::string inflated;
+  if (is_compressed(request.header("content-encoding"))) {
+    if (auto error = decompress(body, inflated))
+      return finish(*error);
+    body = inflated;
+  }
   if (auto error = host_.charge_request(keyspace_id_, nullptr)) {
     host_.end_request(
       keyspace_id_, started_us_,
@@ -237,7 +246,7 @@ void dynamodb_session::call_service(const http_request& request,
                       : std::string_view{};
   request_traces::scope traced{host_.traces(), trace_->id};
   context_.service.handle(
-    {target, request.body, invocation, request.header("amz-sdk-request")},
+    {target, body, invocation, request.header("amz-sdk-request")},
     std::move(who),
     [this, weak = weak_from_this(), &host = host_, keyspace = keyspace_id_,
      started_us = started_us_, client = client_](const api_response& x) {
@@ -247,6 +256,18 @@ void dynamodb_session::call_service(const http_request& request,
       if (auto session = weak.lock())
         finish(x);
     });
+}
+
+std::optional<api_response> dynamodb_session::decompress(std::string_view body,
+                                                         std::string& out) {
+  auto status = inflate_body(body, core::dynamodb::max_request_bytes, out);
+  if (status == inflate_status::too_large)
+    return response_to_bad_input(http_reader::status::body_too_large);
+  if (status == inflate_status::damaged)
+    return http_error(400, core::dynamodb::serialization_error,
+                      "The request body does not match its Content-Encoding");
+  inflated_bytes_ = out.size();
+  return std::nullopt;
 }
 
 void dynamodb_session::reject(http_reader::status why, reply_queue& replies) {
@@ -293,6 +314,7 @@ void dynamodb_session::finish(const api_response& x) {
 
 void dynamodb_session::respond(int status, std::string_view body) {
   trace_.reset();
+  inflated_bytes_ = 0;
   complete(number_, [&](std::string& out) {
     context_.writer.write(status, body, form_, out);
   });

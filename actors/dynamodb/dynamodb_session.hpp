@@ -45,13 +45,16 @@ private:
     return is_waiting_ ? input_state::holds_command : input_state::awaits_input;
   }
   size_t protocol_bytes() const override {
-    return reader_.bytes();
+    return reader_.bytes() + inflated_bytes_;
   }
 
   /// Begins a request, which `respond` must end.
   void begin(reply_queue& replies, size_t bytes);
   void serve(const http_request& request);
   void call_service(const http_request& request, std::string_view target);
+  /// Returns the error, if there is one.
+  std::optional<api_response> decompress(std::string_view body,
+                                         std::string& out);
   /// Responds to input that is not a request within the limits, and closes.
   void reject(http_reader::status why, reply_queue& replies);
   /// Adds the request to the accounts for `covey top`.
@@ -77,6 +80,8 @@ private:
   uint64_t started_us_ = 0;
   request_traces::handle trace_;
   response_form form_;
+  /// The size of its body after decompression; 0 if that was not needed.
+  size_t inflated_bytes_ = 0;
   /// There is input, but the previous response is unfinished or mostly unsent.
   bool is_waiting_ = false;
   bool discards_input_ = false;
