@@ -128,10 +128,11 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
                                                       storage::failure& error) {
   const auto& at = config.dynamodb;
   for (const auto& x : at.allowed_origins)
-    if (!core::dynamodb::is_origin(x)) {
+    if (!core::dynamodb::is_origin_pattern(x)) {
       error = "dynamodb.allowed-origins: '" + core::printable_text(x, x.size())
               + "' is not an origin; write SCHEME://HOST[:PORT] in lower case, "
-                "without a path, a wildcard or the default port";
+                "without a path or the default port. Wildcards are *, "
+                "SCHEME://*.DOMAIN and SCHEME://HOST:*";
       return nullptr;
     }
   auto out = open_basic_port("dynamodb", config, at, error);
