@@ -5,6 +5,7 @@
 #include "covey/core/dynamodb/api/item_handlers.hpp"
 #include "covey/core/dynamodb/api/item_parameters.hpp"
 #include "covey/core/dynamodb/api/transaction_rules.hpp"
+#include "covey/core/dynamodb/expressions/evaluation.hpp"
 #include "covey/core/dynamodb/gateway/table_access.hpp"
 #include "covey/core/dynamodb/rows/item_keys.hpp"
 #include "covey/core/dynamodb/values/attribute_json.hpp"
@@ -93,8 +94,12 @@ void parse_get_action(json_value action, const std::string& prefix,
   auto key = checks.required(get.value().find("Key"), prefix + "get.key");
   read_action_table(checks, get.value(), prefix + "get.", result.tables);
   result.keys.push_back(parse_item(key.value()));
-  if (const auto& paths
-      = result.paths.emplace_back(parse_sole_projection(get.value())))
+  auto& paths = result.paths.emplace_back();
+  // In a transaction, DynamoDB ignores the placeholders of an action that has
+  // no expression.
+  if (get.value().find("ProjectionExpression"))
+    paths = parse_sole_projection(get.value());
+  if (paths)
     for (const auto& path : *paths)
       result.path_bytes += name_bytes(path);
   check_transact_bytes(result.path_bytes);
@@ -112,7 +117,11 @@ json_writer get_response(get_transaction& x,
     if (found) {
       bytes += size_of(*found);
       check_transact_bytes(bytes);
-      write_projected(out.name("Item"), *found, x.paths[i]);
+      // Unlike GetItem, it omits an item that has none of the attributes.
+      if (const auto& paths = x.paths[i]; !paths)
+        write_json(out.name("Item"), *found);
+      else if (auto projected = project(*found, *paths); !projected.empty())
+        write_json(out.name("Item"), projected);
     }
     out.end_object();
     x.capacity.add_read(*tables[i], found, access_mode::transactional);
@@ -211,7 +220,10 @@ void parse_write_action(json_value action, std::string prefix,
   write.returns_old_on_failure = read_failure_values(checks, body, prefix);
   read_action_table(checks, body, prefix, result.tables);
   write.attributes = parse_write_attributes(body, write.what);
-  parse_write_expressions(body, write);
+  // As in `parse_get_action`.
+  if (write.what == item_write::kind::update
+      || body.find("ConditionExpression"))
+    parse_write_expressions(body, write);
   result.bytes += action_bytes(write);
   check_transact_bytes(result.bytes);
   result.writes.push_back({nullptr, std::move(write)});
