@@ -11,6 +11,7 @@
 #include "covey/runtime/logging.hpp"
 #include "covey/runtime/node.hpp"
 #include "covey/runtime/startup/settling.hpp"
+#include "covey/runtime/startup/spare_ports.hpp"
 #include "covey/runtime/startup/store_check.hpp"
 #include "covey/runtime/startup/welcome.hpp"
 #include "covey/runtime/systemd_watchdog.hpp"
@@ -321,7 +322,7 @@ int main(int argc, char** argv) {
   covey::runtime::offset_thread_heap();
   std::set_new_handler(end_without_memory);
   std::set_terminate(end_for_exception);
-  auto parsed = covey::runtime::parse_node_config(argc, argv);
+  auto parsed = covey::runtime::parse_with_spare_ports(argc, argv);
   if (!parsed.errors.empty()) {
     for (const auto& line : parsed.errors)
       std::fprintf(stderr, "coveyd: %s\n", line.c_str());

@@ -362,6 +362,8 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   auto join = split_at_commas(line.join.empty() ? variables.join : line.join);
   if (readable && (!certs.empty() || !join.empty()))
     readable = input.read_implied(machine_settings(input.draft, certs, join));
+  if (is_single_node(input.draft.config))
+    input.read_implied(single_node_settings(presets));
   if (readable)
     input.finish(file);
   if (!input.errors.empty())

@@ -79,6 +79,19 @@ implied_settings preset_settings(const text_list& names) {
   return {out, {}};
 }
 
+bool is_single_node(const node_config& config) {
+  return config.setting_sources.count("cluster.members") == 0
+         && config.setting_sources.count("cluster.join") == 0;
+}
+
+implied_settings single_node_settings(const text_list& presets) {
+  implied_settings result;
+  // Table definitions that were written for production ask for encryption.
+  if (std::count(presets.begin(), presets.end(), "dynamodb") > 0)
+    result.values["dynamodb.encrypted-disks"] = "true";
+  return result;
+}
+
 void derive_cluster_port(const text_list& presets, node_config& config) {
   // Redis Cluster has its bus at an offset of 10,000.
   constexpr uint32_t offset = 11'000;
