@@ -2,6 +2,7 @@
 
 #include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/api/operations.hpp"
+#include "covey/core/dynamodb/api/tables/request_fields.hpp"
 #include "covey/core/dynamodb/api/tables/table_tags.hpp"
 #include "covey/core/dynamodb/gateway/eventual_reads.hpp"
 #include "covey/core/dynamodb/gateway/poller.hpp"
@@ -12,7 +13,12 @@ namespace covey::core::dynamodb {
 
 namespace {
 
-using operation_map = std::unordered_map<std::string_view, named_operation>;
+struct known_operation : named_operation {
+  /// Null if it ignores the fields that it does not know.
+  const field_list* fields = nullptr;
+};
+
+using operation_map = std::unordered_map<std::string_view, known_operation>;
 
 constexpr std::string_view table_target = "DynamoDB_20120810.";
 constexpr std::string_view stream_target = "DynamoDBStreams_20120810.";
@@ -23,11 +29,11 @@ map_of(std::initializer_list<std::vector<named_operation>> lists) {
   operation_map result;
   for (const auto& list : lists)
     for (const auto& x : list)
-      result.emplace(x.name, x);
+      result.emplace(x.name, known_operation{x, fields_of(x.name)});
   return result;
 }
 
-const named_operation* find_operation(std::string_view target) {
+const known_operation* find_operation(std::string_view target) {
   static const auto of_tables
     = map_of({item_operations(), table_operations(), partiql_operations(),
               backup_operations(), restore_operations(), trigger_operations()});
@@ -110,7 +116,10 @@ void service::handle(const api_request& request,
       done(std::move(response));
     });
   try {
-    operation->handle(*x, state_->document.parse(request.body));
+    auto body = state_->document.parse(request.body);
+    if (operation->fields != nullptr)
+      refuse_other_fields(body, *operation->fields);
+    operation->handle(*x, body);
   } catch (const api_error& error) {
     x->fail(error);
   }

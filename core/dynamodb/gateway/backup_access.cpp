@@ -235,7 +235,11 @@ void delete_table(api_exchange& x, const std::string& name,
     delete_with_system_backup(x, name, edit, done);
   };
   auto on_found = [&x, name, edit, done, on_point](const table_ptr& table) {
-    if (!table || table->recoverable_since_ms == 0)
+    // The edit knows whether the caller's region has recovery.
+    auto deleted = table ? *table : table_record{};
+    if (table)
+      edit(deleted);
+    if (deleted.recoverable_since_ms == 0)
       return alter_table(x, name, edit, done);
     await_new_point(x, on_point);
   };

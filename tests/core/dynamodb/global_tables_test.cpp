@@ -64,6 +64,23 @@ struct fixture : table_fixture {
     return result;
   }
 
+  void tag(const char* key, const char* value) {
+    auto tags = json::array({{{"Key", key}, {"Value", value}}});
+    ok("TagResource",
+       {{"ResourceArn", describe("items")["TableArn"]}, {"Tags", tags}});
+  }
+  /// Such as "a=1 b=2 ".
+  std::string tags_seen_in(const std::string& region) {
+    auto own = std::exchange(who.region, region);
+    auto reply = ok("ListTagsOfResource",
+                    {{"ResourceArn", describe("items")["TableArn"]}});
+    std::string result;
+    for (const auto& x : reply["Tags"])
+      result += x.value("Key", "") + '=' + x.value("Value", "") + ' ';
+    who.region = own;
+    return result;
+  }
+
   const json items{{"TableName", "items"}};
 };
 
@@ -232,6 +249,59 @@ CAF_TEST(a region returns from its own key to the default) {
   who.region = "west";
   update("items", R"({"SSESpecification": {"Enabled": false}})");
   CAF_CHECK(!describe("items").contains("SSEDescription"));
+}
+
+CAF_TEST(a key belongs to the region that sets it) {
+  ok("UpdateTable", request("Create", {"west"}));
+  auto table = update("items", R"({"SSESpecification": {
+    "Enabled": true, "SSEType": "KMS", "KMSMasterKeyId": "arn:east"}})");
+  CAF_CHECK(table["SSEDescription"]["KMSMasterKeyArn"] == "arn:east");
+  who.region = "west";
+  CAF_CHECK(describe("items")["SSEDescription"]["KMSMasterKeyArn"]
+            == "arn:aws:kms:west:000000000000:alias/aws/dynamodb");
+}
+
+CAF_TEST(a region sees its own read units until it changes those of the table) {
+  update("items", R"({"ReplicaUpdates": [{"Create": {"RegionName": "west",
+    "OnDemandThroughputOverride": {"MaxReadRequestUnits": 7}}}]})");
+  CAF_CHECK(!describe("items").contains("OnDemandThroughput"));
+  who.region = "west";
+  CAF_CHECK(describe("items")["OnDemandThroughput"]["MaxReadRequestUnits"]
+            == 7);
+  auto table
+    = update("items", R"({"OnDemandThroughput": {"MaxReadRequestUnits": 9}})");
+  CAF_CHECK(table["OnDemandThroughput"]["MaxReadRequestUnits"] == 9);
+}
+
+CAF_TEST(a region has its own tags except those that configure the table) {
+  tag("team", "a");
+  ok("UpdateTable", request("Create", {"west"}));
+  CAF_CHECK_EQUAL(tags_seen_in("west"), "");
+  who.region = "west";
+  tag("team", "b");
+  tag("covey:stream-shards", "2");
+  restart();
+  CAF_CHECK_EQUAL(tags_seen_in("east"), "covey:stream-shards=2 team=a ");
+  CAF_CHECK_EQUAL(tags_seen_in("west"), "covey:stream-shards=2 team=b ");
+  ok("UpdateTable", request("Delete", {"east"}));
+  CAF_CHECK_EQUAL(tags_seen_in("west"), "covey:stream-shards=2 team=b ");
+}
+
+CAF_TEST(regions share their settings until the upgrade is finished) {
+  store.missing_feature = feature::replica_settings;
+  ok("UpdateTable", request("Create", {"west"}));
+  tag("team", "a");
+  CAF_CHECK_EQUAL(tags_seen_in("west"), "team=a ");
+  auto enable
+    = request_for("items", R"({"ContributorInsightsAction": "ENABLE"})");
+  CAF_CHECK(
+    message_of("UpdateContributorInsights", enable).find("upgrade finish")
+    != std::string::npos);
+  store.missing_feature.reset();
+  tag("team", "b");
+  ok("UpdateContributorInsights", enable);
+  CAF_CHECK_EQUAL(tags_seen_in("east"), "team=b ");
+  CAF_CHECK_EQUAL(tags_seen_in("west"), "team=a ");
 }
 
 CAF_TEST(only a valid name of a region is put into a command) {

@@ -70,8 +70,8 @@ public:
   uint32_t catalog_changes() const override {
     return changes;
   }
-  bool may_use(covey::core::feature) const override {
-    return !has_old_member;
+  bool may_use(covey::core::feature x) const override {
+    return !has_old_member && missing_feature != x;
   }
   uint64_t recovery_era() const override {
     return era_of_recovery;
@@ -143,6 +143,7 @@ public:
   /// Null: there are no faults. It sees only the calls that reach a leader.
   std::function<fault(const calls&)> inject;
   bool has_old_member = false;
+  std::optional<covey::core::feature> missing_feature;
   uint64_t size_quota = 0;
   uint64_t era_of_recovery = 0;
   uint32_t round_trip_ms = 0;

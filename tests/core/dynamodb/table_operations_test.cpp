@@ -200,12 +200,16 @@ CAF_TEST(the billing mode applies to every global index) {
             == 0);
 }
 
-CAF_TEST(encryption is reported only while the disks are declared encrypted) {
-  store.is_encrypted = false;
-  create("orders", R"({"SSESpecification": {"Enabled": true}})");
-  CAF_CHECK(!describe("orders").contains("SSEDescription"));
-  store.is_encrypted = true;
+CAF_TEST(encryption needs disks that are declared encrypted) {
+  const char* encrypted = R"({"SSESpecification": {"Enabled": true}})";
+  create("orders", encrypted);
   CAF_CHECK(describe("orders")["SSEDescription"]["Status"] == "ENABLED");
+  store.is_encrypted = false;
+  CAF_CHECK(!describe("orders").contains("SSEDescription"));
+  CAF_CHECK(message_of("UpdateTable", request_for("orders", encrypted))
+              .find("dynamodb.encrypted-disks")
+            != std::string::npos);
+  update("orders", R"({"SSESpecification": {"Enabled": false}})");
 }
 
 CAF_TEST(settings without an effect are returned as they were given) {

@@ -2,6 +2,7 @@
 
 #include "covey/core/dynamodb/api/backups/backup_parameters.hpp"
 #include "covey/core/dynamodb/api/operations.hpp"
+#include "covey/core/dynamodb/api/tables/global_table.hpp"
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
@@ -47,7 +48,7 @@ void write_source_names(json_writer& out, const table_record& table,
 backup_handler backup_describer(api_exchange& x) {
   return [&x](const backup_record& backup) {
     const auto& table = backup.table;
-    auto settings = decode_table_settings(table.settings);
+    auto settings = settings_in_region(table, x.who().region);
     description_context context{x.parts().data, x.who().region,
                                 backup.created_ms};
     json_writer out;

@@ -4,6 +4,7 @@
 #include "covey/core/dynamodb/api/backups/backup_parameters.hpp"
 #include "covey/core/dynamodb/api/backups/restored_table.hpp"
 #include "covey/core/dynamodb/api/operations.hpp"
+#include "covey/core/dynamodb/api/tables/global_table.hpp"
 #include "covey/core/dynamodb/api/tables/key_definitions.hpp"
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
@@ -37,12 +38,13 @@ struct restorable_times {
 };
 
 table_handler recovery_describer(api_exchange& x, const std::string& name) {
-  return [&x, name](const table_ptr& table) {
-    if (!table)
+  return [&x, name](const table_ptr& found) {
+    if (!found)
       throw table_not_found(name);
+    auto table = table_in_region(*found, x.who().region);
     const auto& data = x.parts().data;
     auto has_archiver = data.archive().deadline_ms != 0;
-    auto is_on = has_archiver && table->recoverable_since_ms != 0;
+    auto is_on = has_archiver && table.recoverable_since_ms != 0;
     json_writer out;
     out.begin_object().name("ContinuousBackupsDescription").begin_object();
     out.name("ContinuousBackupsStatus")
@@ -51,9 +53,9 @@ table_handler recovery_describer(api_exchange& x, const std::string& name) {
     out.name("PointInTimeRecoveryStatus")
       .string(is_on ? "ENABLED" : "DISABLED");
     if (is_on) {
-      restorable_times times{*table, data};
+      restorable_times times{table, data};
       out.name("RecoveryPeriodInDays")
-        .integer(static_cast<int64_t>(table->recovery_days));
+        .integer(static_cast<int64_t>(table.recovery_days));
       out.name("EarliestRestorableDateTime").timestamp(times.earliest_ms);
       out.name("LatestRestorableDateTime").timestamp(times.latest_ms);
     }
@@ -84,7 +86,10 @@ void handle_update_recovery(api_exchange& x, json_value request) {
   check.finish();
   x.require(name, table_right::admin);
   auto enables = flag && flag->as_bool();
-  auto edit = [&x, days, enables](table_record& table) {
+  if (days && !enables)
+    refuse("Invalid Request: Cannot specify RecoveryPeriodInDays when "
+           "disabling point-in-time recovery");
+  auto edit_replica = [&x, days, enables](table_record& table) {
     table.recovery_days
       = static_cast<uint64_t>(days.value_or(max_recovery_days));
     if (!enables) {
@@ -94,6 +99,9 @@ void handle_update_recovery(api_exchange& x, json_value request) {
     require_archiver(x);
     if (table.recoverable_since_ms == 0)
       table.recoverable_since_ms = x.parts().data.date_ms();
+  };
+  auto edit = [&x, edit_replica](table_record& table) {
+    edit_in_region(table, x.who().region, x.parts().data, edit_replica);
   };
   auto apply = [&x, name, edit](bool) {
     alter_table(x, name, edit, recovery_describer(x, name));
@@ -169,6 +177,7 @@ struct restore_target {
 void begin_restore(api_exchange& x, const restore_target& target,
                    table_record table) {
   require_archiver(x);
+  check_encryption(target.options.kms_key.value_or(""), x.parts().data);
   target.apply_to(table, x.parts().data.date_ms());
   table.regions = regions_of_new_table(x.who().region, x.parts().data);
   create_table(x, std::move(table), [&x](const table_ptr& created) {
@@ -191,7 +200,8 @@ void handle_restore_backup(api_exchange& x, json_value request) {
       if (backup.state <= backup_record::kind::copying)
         throw api_error{"BackupInUseException",
                         "Backup is being created: " + backup.name};
-      auto table = restored_table(backup.table, target.name, backup.data_ms);
+      auto table = restored_table(table_in_region(backup.table, x.who().region),
+                                  target.name, backup.data_ms);
       table.restored.backup = backup.id;
       table.restored.is_copy = backup.state == backup_record::kind::available;
       begin_restore(x, target, std::move(table));
@@ -250,11 +260,16 @@ void handle_restore_to_time(api_exchange& x, json_value request) {
   restore_target target{request};
   auto by_arn = request.find("SourceTableArn");
   constraints check;
+  auto by_name = request.find("SourceTableName");
   auto name = check.table_name(
-    by_arn ? by_arn
-           : check.required(request.find("SourceTableName"), "sourceTableName"),
+    by_arn ? by_arn : check.required(by_name, "sourceTableName"),
     "sourceTableName");
+  auto also_named
+    = by_arn ? check.table_name(by_name, "sourceTableName") : name;
   check.finish();
+  if (!also_named.empty() && also_named != name)
+    refuse("SourceTableArn and SourceTableName name different tables; specify "
+           "only one");
   std::optional<uint64_t> time_ms;
   if (auto time = request.find("RestoreDateTime"))
     time_ms = read_timestamp(*time);
@@ -265,7 +280,7 @@ void handle_restore_to_time(api_exchange& x, json_value request) {
   x.require(target.name, table_right::admin);
   find_table(x, name, [&x, target, name, time_ms](const table_ptr& found) {
     auto restore_live_table = [&x, target, name, time_ms, found] {
-      const auto& source = active_table(found, name);
+      auto source = table_in_region(active_table(found, name), x.who().region);
       if (source.recoverable_since_ms == 0)
         throw api_error{"PointInTimeRecoveryUnavailableException",
                         "Point in time recovery is not enabled for table '"

@@ -11,6 +11,7 @@ table_record restored_table(const table_record& source, std::string name,
                             uint64_t time_ms) {
   auto settings = decode_table_settings(source.settings);
   settings.tags.clear();
+  settings.insights.clear();
   settings.is_protected = false;
   table_record result{std::move(name),
                       {0, 0, source.schema.keys, source.schema.indexes},

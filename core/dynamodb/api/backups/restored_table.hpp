@@ -9,7 +9,8 @@
 namespace covey::core::dynamodb {
 
 /// The table before `plan_creation`. As in DynamoDB, it has the source's keys,
-/// indexes and capacity, but no TTL, stream, tags, replicas or protection.
+/// indexes and capacity, but no TTL, stream, tags, insights, replicas or
+/// protection.
 table_record restored_table(const table_record& source, std::string name,
                             uint64_t time_ms);
 

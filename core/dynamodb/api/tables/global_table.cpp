@@ -19,6 +19,43 @@ throughput_override decode_override(byte_reader& in) {
   return {static_cast<int64_t>(in.varint()), static_cast<int64_t>(in.varint())};
 }
 
+void encode_own_settings(byte_writer& out, const global_table& x) {
+  for (const auto& [region, replica] : x.replicas) {
+    if (!replica.own)
+      continue;
+    out.bytes(region);
+    encode_tags(out, replica.own->tags);
+    encode_insights(out, replica.own->insights);
+    out.varint(replica.own->recoverable_since_ms);
+    out.varint(replica.own->recovery_days);
+  }
+}
+
+void decode_own_settings(byte_reader& in, global_table& x) {
+  while (in.ok() && in.remaining() > 0) {
+    auto& replica = x.replicas[std::string{in.bytes()}];
+    replica.own = regional_settings{decode_tags(in), decode_insights(in),
+                                    in.varint(), in.varint()};
+  }
+}
+
+/// Removes the tags that configure covey from `tags`, and returns them.
+tag_map take_setting_tags(tag_map& tags) {
+  tag_map result;
+  auto i = tags.lower_bound(setting_tag_prefix);
+  while (i != tags.end() && i->first.rfind(setting_tag_prefix, 0) == 0)
+    result.insert(tags.extract(i++));
+  return result;
+}
+
+/// An override for the other billing mode waits until the table has that mode.
+void override_reads(capacity& x, const throughput_override& units,
+                    bool is_on_demand) {
+  if (auto reads = is_on_demand ? units.on_demand : units.provisioned;
+      reads != 0)
+    (is_on_demand ? x.on_demand : x.provisioned)[0] = reads;
+}
+
 void write_override(json_writer& out, const throughput_override& x) {
   if (x.provisioned != 0) {
     out.name("ProvisionedThroughputOverride").begin_object();
@@ -84,6 +121,7 @@ std::string encode(const global_table& x) {
       encode_override(out, throughput);
     }
   }
+  encode_own_settings(out, x);
   return result;
 }
 
@@ -101,6 +139,7 @@ global_table decode_global_table(std::string_view bytes) {
       replica.index_throughput.emplace(name, decode_override(in));
     }
   }
+  decode_own_settings(in, result);
   check_intact(in);
   return result;
 }
@@ -109,19 +148,63 @@ table_settings settings_in_region(const table_record& table,
                                   const std::string& region) {
   auto result = decode_table_settings(table.settings);
   auto global = decode_global_table(table.replicas);
-  auto own = global.replicas.find(region);
-  if (own == global.replicas.end())
+  auto found = global.replicas.find(region);
+  if (found == global.replicas.end())
     return result;
+  auto& replica = found->second;
   // The last replica stands for the table, which a client in a region without a
   // replica may have protected.
   result.is_protected
-    = own->second.is_protected
+    = replica.is_protected
       || (result.is_protected && !global.has_replica_outside(region));
-  if (!own->second.kms_key.empty())
-    result.kms_key = own->second.kms_key;
-  if (!own->second.table_class.empty())
-    result.table_class = own->second.table_class;
+  if (!replica.kms_key.empty())
+    result.kms_key = replica.kms_key;
+  if (!replica.table_class.empty())
+    result.table_class = replica.table_class;
+  override_reads(result.throughput, replica.throughput, result.is_on_demand);
+  for (auto& [name, throughput] : result.index_throughput)
+    override_reads(throughput, replica.index_throughput[name],
+                   result.is_on_demand);
+  if (auto& own = replica.own) {
+    result.tags = take_setting_tags(result.tags);
+    result.tags.merge(own->tags);
+    result.insights = std::move(own->insights);
+  }
   return result;
+}
+
+table_record table_in_region(const table_record& table,
+                             const std::string& region) {
+  auto result = table;
+  result.settings = encode(settings_in_region(table, region));
+  if (auto own = decode_global_table(table.replicas).replicas[region].own) {
+    result.recoverable_since_ms = own->recoverable_since_ms;
+    result.recovery_days = own->recovery_days;
+  }
+  return result;
+}
+
+void edit_in_region(table_record& table, const std::string& region,
+                    const store& data,
+                    const std::function<void(table_record&)>& edit) {
+  auto global = decode_global_table(table.replicas);
+  auto found = global.replicas.find(region);
+  // Release 0.5 would drop a replica's own settings.
+  if (found == global.replicas.end()
+      || (!found->second.own && !data.may_use(feature::replica_settings)))
+    return edit(table);
+  auto local = table_in_region(table, region);
+  edit(local);
+  auto edited = decode_table_settings(local.settings);
+  auto shared = decode_table_settings(table.settings);
+  take_setting_tags(shared.tags);
+  shared.tags.merge(take_setting_tags(edited.tags));
+  found->second.own
+    = regional_settings{std::move(edited.tags), std::move(edited.insights),
+                        local.recoverable_since_ms, local.recovery_days};
+  table.schema = std::move(local.schema);
+  table.settings = encode(shared);
+  table.replicas = encode(global);
 }
 
 void write_replicas(json_writer& out, const table_record& table,

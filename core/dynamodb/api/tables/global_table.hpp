@@ -15,7 +15,17 @@ struct throughput_override {
   int64_t on_demand = 0;
 };
 
-/// What a region overrides. Only `is_protected` has an effect.
+/// What DynamoDB never copies from one replica to another.
+struct regional_settings {
+  /// Without those that configure covey, which apply to the whole table.
+  tag_map tags{};
+  insights_map insights{};
+  /// As in `table_record`.
+  uint64_t recoverable_since_ms = 0;
+  uint64_t recovery_days = 0;
+};
+
+/// What a region overrides.
 struct table_replica {
   bool is_protected = false;
   /// Empty: that of the table.
@@ -23,6 +33,10 @@ struct table_replica {
   std::string table_class{};
   throughput_override throughput{};
   std::map<std::string, throughput_override> index_throughput{};
+  /// Nothing: the region has the table's, as do regions without a replica. That
+  /// holds for the first region and for replicas of release 0.5 until their
+  /// first change, and for all without `feature::replica_settings`.
+  std::optional<regional_settings> own{};
 };
 
 struct global_table {
@@ -45,6 +59,15 @@ global_table decode_global_table(std::string_view bytes);
 /// The table's settings with the overrides of the region.
 table_settings settings_in_region(const table_record& table,
                                   const std::string& region);
+
+/// The table as the clients of that region see it: with those settings, and
+/// with the region's point-in-time recovery.
+table_record table_in_region(const table_record& table,
+                             const std::string& region);
+/// Applies an `edit` of tags, insights or recovery to that view of the table.
+void edit_in_region(table_record& table, const std::string& region,
+                    const store& data,
+                    const std::function<void(table_record&)>& edit);
 
 /// Writes the members that a TableDescription has only for a global table. As
 /// in DynamoDB, they omit the caller's own `region`.

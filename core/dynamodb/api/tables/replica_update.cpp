@@ -115,6 +115,26 @@ void apply_replica_action(global_table& global, const replica_action& x,
   }
 }
 
+/// The last replica becomes the table, which has no room for these.
+void check_lone_overrides(const table_replica& x, bool is_on_demand) {
+  auto check = [is_on_demand](const throughput_override& units) {
+    if ((is_on_demand ? units.provisioned : units.on_demand) != 0)
+      refuse_parameter("The throughput override does not match the table's "
+                       "BillingMode");
+  };
+  check(x.throughput);
+  for (const auto& entry : x.index_throughput)
+    check(entry.second);
+}
+
+/// The table's new read units would not show through an override.
+void drop_override(throughput_override& x, const capacity_request& wanted) {
+  if (wanted.provisioned)
+    x.provisioned = 0;
+  if (wanted.on_demand[0])
+    x.on_demand = 0;
+}
+
 void check_regions(const replica_update& update, const std::string& own,
                    const keyspace_regions& regions) {
   std::set<std::string> added;
@@ -191,8 +211,13 @@ void apply_replica_update(table_record& table, const replica_update& update,
   else if (update.is_strong.value_or(global.is_strong) != global.is_strong)
     refuse("MultiRegionConsistency parameter is unsupported on existing global "
            "table");
-  for (const auto& x : update.actions)
+  for (const auto& x : update.actions) {
+    check_encryption(x.overrides.kms_key, data);
     apply_replica_action(global, x, table.schema);
+    if (x.what == replica_verb::create && !x.is_for_witness
+        && data.may_use(feature::replica_settings))
+      global.replicas[x.region].own.emplace();
+  }
   auto is_global = global.has_replica_outside(region);
   if (!global.witness.empty() && !(is_global && global.is_strong))
     refuse("A witness needs a replica in another region, and "
@@ -204,7 +229,9 @@ void apply_replica_update(table_record& table, const replica_update& update,
       table.regions.insert(entry.first);
   if (is_global)
     return;
-  table.settings = encode(settings_in_region(table, region));
+  for (const auto& x : update.actions)
+    check_lone_overrides(x.overrides, settings.is_on_demand);
+  table = table_in_region(table, region);
   table.replicas.clear();
 }
 
@@ -224,8 +251,44 @@ void apply_replica_options(table_record& table, const std::string& region,
   // The table's new value would not show through an override.
   if (options.table_class)
     own.table_class.clear();
+  drop_override(own.throughput, options.throughput);
   if (options.kms_key)
     own.kms_key.clear();
+  // All regions are encrypted or none, but a key belongs to one region.
+  if (options.kms_key && !options.kms_key->empty()
+      && global.has_replica_outside(region)) {
+    auto shared = decode_table_settings(table.settings).kms_key;
+    if (shared.empty())
+      shared = default_kms_key;
+    if (shared != *options.kms_key)
+      own.kms_key = std::exchange(*options.kms_key, shared);
+  }
+  table.replicas = encode(global);
+}
+
+void apply_replica_index_update(table_record& table, const std::string& region,
+                                const std::string& index,
+                                const capacity_request& wanted) {
+  auto global = decode_global_table(table.replicas);
+  auto found = global.replicas.find(region);
+  if (found == global.replicas.end())
+    return;
+  auto& overrides = found->second.index_throughput;
+  if (auto i = overrides.find(index); i != overrides.end())
+    drop_override(i->second, wanted);
+  table.replicas = encode(global);
+}
+
+void remove_index_from_replicas(table_record& table, const std::string& index) {
+  if (table.replicas.empty())
+    return;
+  auto global = decode_global_table(table.replicas);
+  for (auto& entry : global.replicas) {
+    auto& replica = entry.second;
+    replica.index_throughput.erase(index);
+    if (replica.own)
+      replica.own->insights.erase(index);
+  }
   table.replicas = encode(global);
 }
 

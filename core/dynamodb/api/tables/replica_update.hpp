@@ -34,5 +34,11 @@ void apply_replica_update(table_record& table, const replica_update& update,
 /// then taken out of `options`, and may override other options.
 void apply_replica_options(table_record& table, const std::string& region,
                            table_options& options);
+/// New read units for a global index replace the region's override.
+void apply_replica_index_update(table_record& table, const std::string& region,
+                                const std::string& index,
+                                const capacity_request& wanted);
+/// A later index of that name must not inherit the settings of a deleted one.
+void remove_index_from_replicas(table_record& table, const std::string& index);
 
 } // namespace covey::core::dynamodb

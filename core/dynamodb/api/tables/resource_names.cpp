@@ -63,7 +63,8 @@ std::optional<resource_name> parse_arn(std::string_view x) {
     return std::nullopt;
   if (!x.empty() && (take_until(x, '/') != "stream" || x.empty()))
     return std::nullopt;
-  return resource_name{std::string{table}, std::string{x}};
+  return resource_name{std::string{table}, std::string{x},
+                       std::string{fields[3]}};
 }
 
 std::string excerpt_of(std::string_view x) {

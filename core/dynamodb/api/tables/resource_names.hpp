@@ -25,6 +25,7 @@ struct resource_name {
   std::string table;
   /// The label, if the resource is a stream.
   std::string stream;
+  std::string region{};
 };
 
 /// Accepts any partition, region and account.

@@ -128,6 +128,17 @@ std::string kms_key_arn(const std::string& key, std::string_view region) {
          + key;
 }
 
+void write_encryption(json_writer& out, const table_settings& x,
+                      const description_context& context) {
+  // Release 0.5 stored the key also without encrypted disks.
+  if (x.kms_key.empty() || !context.data.has_encrypted_disks())
+    return;
+  out.name("SSEDescription").begin_object();
+  out.name("Status").string("ENABLED").name("SSEType").string("KMS");
+  out.name("KMSMasterKeyArn").string(kms_key_arn(x.kms_key, context.region));
+  out.end_object();
+}
+
 void write_settings(json_writer& out, const table_settings& x,
                     const description_context& context) {
   write_capacity(out, x.throughput, context.now_ms);
@@ -138,12 +149,7 @@ void write_settings(json_writer& out, const table_settings& x,
     out.name("LastUpdateToPayPerRequestDateTime").timestamp(x.on_demand_ms);
     out.end_object();
   }
-  if (!x.kms_key.empty() && context.data.has_encrypted_disks()) {
-    out.name("SSEDescription").begin_object();
-    out.name("Status").string("ENABLED").name("SSEType").string("KMS");
-    out.name("KMSMasterKeyArn").string(kms_key_arn(x.kms_key, context.region));
-    out.end_object();
-  }
+  write_encryption(out, x, context);
   if (!x.table_class.empty()) {
     out.name("TableClassSummary").begin_object();
     out.name("TableClass").string(x.table_class).end_object();
@@ -199,8 +205,9 @@ void write_description(json_writer& out, const table_record& table,
 void write_features(json_writer& out, const table_record& table,
                     const description_context& context) {
   write_local_indexes(out, table, context);
-  write_global_indexes(out, table, decode_table_settings(table.settings),
-                       context);
+  auto settings = settings_in_region(table, context.region);
+  write_global_indexes(out, table, settings, context);
+  write_encryption(out, settings, context);
   if (const auto& stream = table.schema.stream) {
     out.name("StreamDescription")
       .begin_object()

@@ -1,6 +1,7 @@
 // The operations on tables, their tags and their settings.
 
 #include "covey/core/dynamodb/api/operations.hpp"
+#include "covey/core/dynamodb/api/tables/contributor_insights.hpp"
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
 #include "covey/core/dynamodb/api/tables/table_creation.hpp"
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
@@ -21,6 +22,8 @@ constexpr int64_t max_listed_tables = 100;
 struct target {
   std::string name;
   api_error missing;
+  /// The region in its ARN, if the request has one.
+  std::string region{};
 };
 
 /// Writes the members of a response. Null: the response has no body.
@@ -43,7 +46,8 @@ target by_arn(json_value request, bool allows_stream = false) {
   // The misspelling is DynamoDB's.
   return {resource->table,
           {not_found_error,
-           "Requested resource not found: ResourcArn: " + arn + " not found"}};
+           "Requested resource not found: ResourcArn: " + arn + " not found"},
+          resource->region};
 }
 
 json_value required(json_value owner, std::string_view name,
@@ -83,6 +87,35 @@ void change(api_exchange& x, const target& table,
               responder(x, table, std::move(write)));
 }
 
+/// An ARN may name another replica than the signature does.
+const std::string& region_of(const api_exchange& x, const target& table,
+                             const table_record& record) {
+  return decode_global_table(record.replicas).replicas.count(table.region) != 0
+           ? table.region
+           : x.who().region;
+}
+
+/// As `inspect`, for the settings that each replica has for itself.
+void inspect_replica(api_exchange& x, const target& table,
+                     member_writer write) {
+  inspect(x, table,
+          [&x, table, write = std::move(write)](json_writer& out,
+                                                const table_record& record) {
+            write(out, table_in_region(record, region_of(x, table, record)));
+          });
+}
+
+/// As `change`, likewise. `write` gets the whole table.
+void change_replica(api_exchange& x, const target& table,
+                    std::function<void(table_record&)> edit,
+                    member_writer write) {
+  auto edit_replica = [&x, table,
+                       edit = std::move(edit)](table_record& record) {
+    edit_in_region(record, region_of(x, table, record), x.parts().data, edit);
+  };
+  change(x, table, std::move(edit_replica), std::move(write));
+}
+
 description_context context_of(const api_exchange& x, std::string_view status) {
   return {x.parts().data, x.who().region, x.parts().data.date_ms(), status};
 }
@@ -99,6 +132,8 @@ void handle_create_table(api_exchange& x, json_value request) {
   auto replicas = read_replica_update(request);
   x.require(wanted.name, table_right::admin);
   wanted.regions = regions_of_new_table(x.who().region, x.parts().data);
+  check_encryption(decode_table_settings(wanted.settings).kms_key,
+                   x.parts().data);
   apply_replica_update(wanted, replicas, x.who().region, x.parts().data);
   auto done = responder(x, by_name(wanted.name),
                         description(x, "TableDescription", "CREATING"));
@@ -129,7 +164,7 @@ void handle_update_table(api_exchange& x, json_value request) {
   auto edit = [&x, state](table_record& table) {
     if (!state->update.deleted.empty())
       state->before = std::make_shared<const table_record>(table);
-    if (auto old = decode_table_settings(table.settings);
+    if (auto old = settings_in_region(table, x.who().region);
         !old.is_on_demand && state->update.options.throughput.provisioned)
       state->old_units = old.throughput.provisioned;
     apply_table_update(table, state->update, x.who().region, x.parts().data);
@@ -155,6 +190,10 @@ void handle_delete_table(api_exchange& x, json_value request) {
     if (settings_in_region(table, region).is_protected)
       refuse("Resource cannot be deleted as it is currently protected against "
              "deletion. Disable deletion protection first.");
+    // Recovery in the last replica also calls for a system backup.
+    if (auto local = table_in_region(table, region);
+        local.recoverable_since_ms != 0)
+      table = std::move(local);
     table.schema.is_deleted = true;
   };
   delete_table(
@@ -196,7 +235,7 @@ void handle_tag_resource(api_exchange& x, json_value request) {
   auto edit = [tags = std::move(tags)](table_record& record) {
     change_tags(record, tags, {});
   };
-  change(x, table, std::move(edit), nullptr);
+  change_replica(x, table, std::move(edit), nullptr);
 }
 
 void handle_untag_resource(api_exchange& x, json_value request) {
@@ -207,19 +246,23 @@ void handle_untag_resource(api_exchange& x, json_value request) {
   auto edit = [keys = std::move(keys)](table_record& record) {
     change_tags(record, {}, keys);
   };
-  change(x, table, std::move(edit), nullptr);
+  change_replica(x, table, std::move(edit), nullptr);
 }
 
 void handle_list_tags(api_exchange& x, json_value request) {
-  inspect(x, by_arn(request), [](json_writer& out, const table_record& table) {
-    out.name("Tags").begin_array();
-    for (const auto& [key, value] :
-         decode_table_settings(table.settings).tags) {
-      out.begin_object().name("Key").string(key);
-      out.name("Value").string(value).end_object();
-    }
-    out.end_array();
-  });
+  if (auto token = request.find("NextToken");
+      token && !token->as_string().empty())
+    refuse("Invalid NextToken: all tags are on the first page");
+  inspect_replica(x, by_arn(request),
+                  [](json_writer& out, const table_record& table) {
+                    out.name("Tags").begin_array();
+                    for (const auto& [key, value] :
+                         decode_table_settings(table.settings).tags) {
+                      out.begin_object().name("Key").string(key);
+                      out.name("Value").string(value).end_object();
+                    }
+                    out.end_array();
+                  });
 }
 
 void change_ttl(std::string& current, const std::string& attribute,
@@ -292,23 +335,29 @@ void handle_describe_kinesis(api_exchange& x, json_value request) {
           });
 }
 
+void handle_update_insights(api_exchange& x, json_value request) {
+  auto table = by_name(required_table_name(request));
+  auto wanted = read_insights_update(request);
+  auto edit = [&data = x.parts().data, wanted](table_record& record) {
+    if (wanted.mode && !data.may_use(feature::replica_settings))
+      refuse("Contributor insights need cluster version 0.6.0: an operator "
+             "must run `covey upgrade finish`");
+    change_insights(record, wanted, data.date_ms());
+  };
+  change_replica(x, table, edit,
+                 [&x, wanted](json_writer& out, const table_record& record) {
+                   write_insights(out, table_in_region(record, x.who().region),
+                                  wanted.index, true);
+                 });
+}
+
 void handle_describe_insights(api_exchange& x, json_value request) {
-  auto name = required_table_name(request);
-  constraints check;
-  auto index = check.name(request.find("IndexName"), "indexName");
-  check.finish();
-  inspect(x, by_name(name),
-          [index](json_writer& out, const table_record& table) {
-            out.name("TableName").string(table.name);
-            out.name("ContributorInsightsStatus").string("DISABLED");
-            if (index.empty())
-              return;
-            if (table.schema.find_index(index) == nullptr)
-              throw api_error{not_found_error,
-                              "Requested resource not found: Index: " + index
-                                + " not found for table: " + table.name};
-            out.name("IndexName").string(index);
-          });
+  auto table = by_name(required_table_name(request));
+  inspect_replica(x, table,
+                  [index = read_insights_target(request).index](
+                    json_writer& out, const table_record& record) {
+                    write_insights(out, record, index, false);
+                  });
 }
 
 void handle_get_policy(api_exchange& x, json_value request) {
@@ -338,6 +387,7 @@ std::vector<named_operation> table_operations() {
     {"DescribeTimeToLive", handle_describe_ttl},
     {"DescribeLimits", handle_describe_limits},
     {"DescribeKinesisStreamingDestination", handle_describe_kinesis},
+    {"UpdateContributorInsights", handle_update_insights, true},
     {"DescribeContributorInsights", handle_describe_insights},
     {"GetResourcePolicy", handle_get_policy},
   };

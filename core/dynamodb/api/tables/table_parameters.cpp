@@ -46,7 +46,7 @@ std::string read_kms_key(json_value x) {
     refuse_parameter("SSEType AES256 is not supported");
   if (type.empty() && !key.empty())
     refuse_parameter("SSEType KMS is required if KMSMasterKeyId is specified");
-  return key.empty() ? "alias/aws/dynamodb" : key;
+  return key.empty() ? std::string{default_kms_key} : key;
 }
 
 std::string read_table_class(json_value x) {
@@ -55,16 +55,6 @@ std::string read_table_class(json_value x) {
     refuse("Invalid table-class parameter provided. Please try again with a "
            "valid table-class value: [STANDARD, STANDARD_INFREQUENT_ACCESS].");
   return std::string{name};
-}
-
-/// Ignoring these would promise replication or access control that is absent.
-void refuse_unsupported(json_value request) {
-  if (request.find("GlobalTableSourceArn"))
-    refuse("GlobalTableSourceArn is not supported: covey has one account, so "
-           "add regions with ReplicaUpdates instead");
-  if (request.find("ResourcePolicy"))
-    refuse("ResourcePolicy is not supported: grant rights on the table to "
-           "covey's users instead");
 }
 
 } // namespace
@@ -125,7 +115,6 @@ table_options read_options(constraints& check, json_value request) {
   if (auto stream = request.find("StreamSpecification"))
     result.stream = read_stream(check, *stream);
   check.finish();
-  refuse_unsupported(request);
   if (auto encryption = request.find("SSESpecification"))
     result.kms_key = read_kms_key(*encryption);
   if (auto name = request.find("TableClass"))
@@ -144,6 +133,14 @@ table_options read_overrides(constraints& check, json_value request) {
       out.name(name).raw(value->text());
   json_document renamed;
   return read_options(check, renamed.parse(out.end_object().take()));
+}
+
+void check_encryption(const std::string& kms_key, const store& data) {
+  if (!kms_key.empty() && !data.has_encrypted_disks())
+    refuse("Server-side encryption is not available, because covey does not "
+           "encrypt data itself. Remove it from the request, or have an "
+           "operator encrypt the nodes' volumes and set "
+           "dynamodb.encrypted-disks");
 }
 
 void apply_options(table_settings& x, const table_options& options,

@@ -3,11 +3,13 @@
 #pragma once
 
 #include "covey/core/dynamodb/api/tables/table_settings.hpp"
+#include "covey/core/dynamodb/gateway/store.hpp"
 #include "covey/core/dynamodb/rows/table_schema.hpp"
 
 namespace covey::core::dynamodb {
 
 inline constexpr size_t max_kms_key_length = 2048;
+inline constexpr std::string_view default_kms_key = "alias/aws/dynamodb";
 
 /// DynamoDB checks TableName before all other parameters, and reports it alone.
 std::string required_table_name(json_value request);
@@ -46,6 +48,9 @@ struct table_options {
 table_options read_options(constraints& check, json_value request);
 /// Reads the parameters of a restore whose names end in "Override", likewise.
 table_options read_overrides(constraints& check, json_value request);
+/// Refuses a request that names a key, unless the operator has declared the
+/// volumes encrypted.
+void check_encryption(const std::string& kms_key, const store& data);
 /// Applies the options other than the stream. `x.is_on_demand` is the billing
 /// mode of a request that names none.
 void apply_options(table_settings& x, const table_options& options,

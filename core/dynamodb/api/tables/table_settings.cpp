@@ -2,14 +2,14 @@
 
 #include "covey/core/dynamodb/api/tables/table_settings.hpp"
 
-#include "covey/core/base/bytes.hpp"
-
 namespace covey::core::dynamodb {
 
 namespace {
 
 /// The first byte. Any change of the layout needs a new one.
 constexpr uint8_t settings_format = 1;
+/// The same, followed by the insights. Release 0.5 cannot read it.
+constexpr uint8_t insights_format = 2;
 
 void encode_capacity(byte_writer& out, const capacity& x) {
   for (const auto* units : {&x.provisioned, &x.on_demand, &x.warm})
@@ -36,7 +36,7 @@ capacity decode_capacity(byte_reader& in) {
 std::string encode(const table_settings& x) {
   std::string result;
   byte_writer out{result};
-  out.u8(settings_format);
+  out.u8(x.insights.empty() ? settings_format : insights_format);
   out.u8(x.is_on_demand ? 1 : 0);
   out.varint(x.on_demand_ms);
   encode_capacity(out, x.throughput);
@@ -48,11 +48,9 @@ std::string encode(const table_settings& x) {
   out.u8(x.is_protected ? 1 : 0);
   out.bytes(x.table_class);
   out.bytes(x.kms_key);
-  out.varint(x.tags.size());
-  for (const auto& [key, value] : x.tags) {
-    out.bytes(key);
-    out.bytes(value);
-  }
+  encode_tags(out, x.tags);
+  if (!x.insights.empty())
+    encode_insights(out, x.insights);
   return result;
 }
 
@@ -72,14 +70,49 @@ table_settings decode_table_settings(std::string_view bytes) {
   result.is_protected = in.u8() != 0;
   result.table_class = in.bytes();
   result.kms_key = in.bytes();
-  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
-    auto key = in.bytes();
-    result.tags.emplace(key, in.bytes());
-  }
-  if (format != settings_format || !in.done())
+  result.tags = decode_tags(in);
+  if (format == insights_format)
+    result.insights = decode_insights(in);
+  if ((format != settings_format && format != insights_format) || !in.done())
     throw api_error{
       "InternalServerError",
       "The table's settings are damaged or have an unknown format"};
+  return result;
+}
+
+void encode_tags(byte_writer& out, const tag_map& x) {
+  out.varint(x.size());
+  for (const auto& [key, value] : x) {
+    out.bytes(key);
+    out.bytes(value);
+  }
+}
+
+tag_map decode_tags(byte_reader& in) {
+  tag_map result;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto key = in.bytes();
+    result.emplace(key, in.bytes());
+  }
+  return result;
+}
+
+void encode_insights(byte_writer& out, const insights_map& x) {
+  out.varint(x.size());
+  for (const auto& [index, insights] : x) {
+    out.bytes(index);
+    out.u8(static_cast<uint8_t>(insights.mode));
+    out.varint(insights.updated_ms);
+  }
+}
+
+insights_map decode_insights(byte_reader& in) {
+  insights_map result;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto index = in.bytes();
+    result.emplace(index, enabled_insights{static_cast<insights_mode>(in.u8()),
+                                           in.varint()});
+  }
   return result;
 }
 

@@ -92,7 +92,7 @@ void check_meaning(const std::string& key, const std::string& value) {
              + "'");
     return;
   }
-  if (lower(key.substr(0, 6)) == "covey:")
+  if (lower(key.substr(0, setting_tag_prefix.size())) == setting_tag_prefix)
     refuse("The tag " + key + " is unknown. The prefix covey: is reserved for "
            + std::string{synchronous_tag} + ", " + std::string{shards_tag.name}
            + ", " + std::string{size_tag.name} + " and "

@@ -93,6 +93,8 @@ void delete_index(table_record& table, table_settings& settings,
   indexes.erase(indexes.begin()
                 + (table.schema.find_index(name) - indexes.data()));
   settings.index_throughput.erase(name);
+  settings.insights.erase(name);
+  remove_index_from_replicas(table, name);
 }
 
 /// Also gives each global index the table's billing mode.
@@ -213,7 +215,10 @@ void apply_table_update(table_record& table, const table_update& update,
   auto now_ms = data.date_ms();
   auto options = update.options;
   auto replicas = table.replicas;
+  check_encryption(options.kms_key.value_or(""), data);
   apply_replica_options(table, region, options);
+  for (const auto& [name, wanted] : update.updated)
+    apply_replica_index_update(table, region, name, wanted);
   apply_options(settings, options, now_ms);
   for (const auto& name : update.deleted)
     delete_index(table, settings, name);
