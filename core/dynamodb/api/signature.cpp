@@ -172,6 +172,7 @@ std::shared_ptr<caller> caller_with(const signing_credential& x) {
   auto result = std::make_shared<caller>();
   result->access_key = x.key_id;
   result->region = is_region ? x.region : "us-east-1";
+  result->has_region = is_region;
   return result;
 }
 

@@ -21,6 +21,8 @@ struct caller {
   std::string region{};
   /// It stays valid until the response.
   std::function<bool(std::string_view table, table_right)> may{};
+  /// False if `region` is only the default, as for an unsigned request.
+  bool has_region = true;
 };
 
 /// The views are needed only during `service::handle`.

@@ -86,7 +86,7 @@ void api_exchange::require(std::string_view table, table_right right) const {
 }
 
 bool api_exchange::sees(const table_record& table) const {
-  return exists_in_region(table, who_->region, parts_.data);
+  return is_visible(table, *who_, parts_.data);
 }
 
 void api_exchange::with_tables(std::vector<std::string> names,

@@ -4,21 +4,29 @@
 
 namespace covey::core::dynamodb {
 
-std::set<std::string> regions_of_new_table(const std::string& region,
-                                           const store& data) {
-  if (!data.may_use(feature::regional_tables) || !data.has_data_centre(region))
-    return {};
-  return {region};
+namespace {
+
+bool names_data_centre(const caller& who, const store& data) {
+  return who.has_region && data.has_data_centre(who.region);
 }
 
-bool exists_in_region(const table_record& table, const std::string& region,
-                      const store& data) {
-  auto is_data_centre = [&data](const std::string& name) {
-    return data.has_data_centre(name);
-  };
+} // namespace
+
+std::set<std::string> regions_of_new_table(const caller& who,
+                                           const store& data) {
+  if (!data.may_use(feature::regional_tables) || !names_data_centre(who, data))
+    return {};
+  return {who.region};
+}
+
+bool is_visible(const table_record& table, const caller& who,
+                const store& data) {
   const auto& own = table.regions;
-  return own.empty() || own.count(region) != 0 || !is_data_centre(region)
-         || std::none_of(own.begin(), own.end(), is_data_centre);
+  return own.empty() || own.count(who.region) != 0
+         || !names_data_centre(who, data)
+         || std::none_of(own.begin(), own.end(), [&data](const std::string& x) {
+              return data.has_data_centre(x);
+            });
 }
 
 } // namespace covey::core::dynamodb

@@ -53,11 +53,11 @@ struct fixture : item_fixture {
   /// Through another worker, which belongs to this node if `is_local`.
   void change(const std::string& operation, const json& request,
               bool is_local) {
-    auto changes = store.changes;
+    auto known = std::pair{store.revisions, store.changes};
     CAF_REQUIRE_EQUAL(error_type(wait_for(begin(other, operation, request))),
                       "");
     if (!is_local)
-      store.changes = changes;
+      std::tie(store.revisions, store.changes) = known;
   }
 
   static json query(const char* index, const char* key) {
@@ -172,6 +172,80 @@ CAF_TEST(a replica that lacks the newest schema still serves reads) {
   CAF_CHECK_EQUAL(seen_by("GetItem", get_x), "InternalServerError");
   catch_up();
   CAF_CHECK_EQUAL(seen_by("GetItem", get_x), "old");
+}
+
+CAF_TEST(a worker that has never used a table needs no leader) {
+  cut_off_leader();
+  CAF_CHECK(wait_for(begin(other, "GetItem", get_x)).contains("Item"));
+  for (const auto& [operation, request] : reads(json::object())) {
+    restart();
+    CAF_CHECK_EQUAL(seen_by(operation, request), "old");
+  }
+  for (const auto* operation :
+       {"DescribeTable", "DescribeTimeToLive", "DescribeContinuousBackups"})
+    CAF_CHECK_EQUAL(error_type(call(operation, plain)), "");
+  CAF_CHECK(ok("ListTables", json::object())["TableNames"]
+            == json::array({"indexed", "plain"}));
+}
+
+CAF_TEST(an idle worker gets a changed schema from the replica) {
+  CAF_CHECK_EQUAL(seen_by("GetItem", get_x), "old");
+  for (auto is_local : {false, true}) {
+    json ttl{{"AttributeName", "t"}, {"Enabled", !is_local}};
+    change("UpdateTimeToLive", with(plain, {{"TimeToLiveSpecification", ttl}}),
+           is_local);
+    catch_up();
+    cut_off_leader();
+    CAF_CHECK_EQUAL(seen_by("GetItem", get_x), "old");
+    store.inject = nullptr;
+  }
+}
+
+CAF_TEST(a node describes its own changes while its replica lags) {
+  change("UpdateTable", with(plain, {{"DeletionProtectionEnabled", true}}),
+         true);
+  CAF_CHECK(ok("DescribeTable", plain)["Table"]["DeletionProtectionEnabled"]
+            == true);
+  change("UpdateTable", with(plain, {{"DeletionProtectionEnabled", false}}),
+         true);
+  change("DeleteTable", plain, true);
+  CAF_CHECK_EQUAL(error_type(call("DescribeTable", plain)),
+                  "ResourceNotFoundException");
+}
+
+CAF_TEST(what a replica lacks is not reported as missing) {
+  change("CreateTable", R"({
+    "TableName": "young", "BillingMode": "PAY_PER_REQUEST",
+    "AttributeDefinitions": [{"AttributeName": "p", "AttributeType": "S"}],
+    "KeySchema": [{"AttributeName": "p", "KeyType": "HASH"}]})"_json,
+         false);
+  change("UpdateTable", R"({"TableName": "plain",
+    "AttributeDefinitions": [{"AttributeName": "v", "AttributeType": "S"}],
+    "GlobalSecondaryIndexUpdates": [{"Create": {"IndexName": "by_v",
+      "KeySchema": [{"AttributeName": "v", "KeyType": "HASH"}],
+      "Projection": {"ProjectionType": "ALL"}}}]})"_json,
+         false);
+  CAF_CHECK_EQUAL(ok("ListTables", json::object())["TableNames"].size(), 3u);
+  CAF_CHECK_EQUAL(error_type(call("DescribeTable", {{"TableName", "young"}})),
+                  "");
+  CAF_CHECK_EQUAL(error_type(call("Query", with(query("by_v", "v"), plain))),
+                  "");
+  cut_off_leader();
+  CAF_CHECK_EQUAL(error_type(call("DescribeTable", {{"TableName", "absent"}})),
+                  "InternalServerError");
+}
+
+CAF_TEST(only the leader takes a known revision back) {
+  covey::core::dynamodb::known_revisions known;
+  CAF_CHECK(known.note("a", {1, 5}, {}));
+  // This reply was overtaken by the one before.
+  CAF_CHECK(!known.note("a", {1, 4}, {}));
+  CAF_CHECK(known.note("a", {1, 2}, {1, 5}));
+  for (size_t i = 0; i < known.max_names; ++i) {
+    CAF_REQUIRE_EQUAL(known.of("a").number, 2U);
+    known.note(std::to_string(i), {2, 1}, {});
+  }
+  CAF_CHECK_EQUAL(known.of("a").number, 0U);
 }
 
 CAF_TEST(reads share a check and then trust it) {

@@ -81,6 +81,16 @@ struct fixture : table_fixture {
     return result;
   }
 
+  bool is_seen_in(const std::string& region) {
+    auto own = std::exchange(who.region, region);
+    auto outcome = error_of("Scan", items);
+    CAF_CHECK_EQUAL(error_of("DescribeTable", items), outcome);
+    CAF_CHECK_EQUAL(ok("ListTables", json::object())["TableNames"].size(),
+                    outcome == "accepted" ? 1U : 0U);
+    who.region = own;
+    return outcome == "accepted";
+  }
+
   const json items{{"TableName", "items"}};
 };
 
@@ -102,9 +112,119 @@ CAF_TEST(each region sees the replicas of the others) {
   ok("UpdateTable", request("Delete", {"west"}));
   CAF_CHECK_EQUAL(replicas_seen_in("east"), "north ACTIVE");
   ok("UpdateTable", request("Delete", {"north"}));
-  CAF_CHECK_EQUAL(replicas_seen_in("west"), "");
+  CAF_CHECK(!is_seen_in("west"));
   CAF_CHECK(describe("items") == ordinary);
   ok("DeleteTable", items);
+}
+
+CAF_TEST(no operation reaches the table of another region) {
+  auto table = update("items", R"({"StreamSpecification":
+    {"StreamEnabled": true, "StreamViewType": "KEYS_ONLY"}})");
+  auto item = request_for("items", R"({"Item": {"p": {"S": "x"}}})");
+  auto key = request_for("items", R"({"Key": {"p": {"S": "x"}}})");
+  json statement{{"Statement", "DELETE FROM items WHERE p = 'x'"}};
+  json resource{{"ResourceArn", table["TableArn"]},
+                {"Tags", R"([{"Key": "k", "Value": "v"}])"_json}};
+  json stream{{"StreamArn", table["LatestStreamArn"]}};
+  ok("PutItem", item);
+  auto start = stream;
+  start["ShardId"]
+    = ok("DescribeStream", stream)["StreamDescription"]["Shards"][0]["ShardId"];
+  start["ShardIteratorType"] = "TRIM_HORIZON";
+  auto iterator = ok("GetShardIterator", start);
+  json batch;
+  batch["RequestItems"]["items"]["Keys"].push_back(key["Key"]);
+  auto list_of = [](const char* name, const json& x) {
+    return json{{name, json::array({x})}};
+  };
+  who.region = "west";
+  for (const auto& [operation, body] :
+       std::vector<std::pair<std::string, json>>{
+         {"GetItem", key},
+         {"PutItem", item},
+         {"DeleteItem", key},
+         {"Scan", items},
+         {"BatchGetItem", batch},
+         {"TransactGetItems", list_of("TransactItems", {{"Get", key}})},
+         {"TransactWriteItems", list_of("TransactItems", {{"Delete", key}})},
+         {"ExecuteStatement", statement},
+         {"ExecuteTransaction", list_of("TransactStatements", statement)},
+         {"DescribeTable", items},
+         {"DeleteTable", items},
+         {"UpdateTable", request("Create", {"north"})},
+         {"TagResource", resource},
+         {"ListTagsOfResource", {{"ResourceArn", table["TableArn"]}}},
+         {"ListStreams", items},
+         {"DescribeStream", stream},
+         {"GetShardIterator", start},
+         {"GetRecords", iterator}})
+    CAF_CHECK_EQUAL(operation + ' ' + error_of(operation, body),
+                    operation + " ResourceNotFoundException");
+  CAF_CHECK(
+    ok("BatchExecuteStatement",
+       list_of("Statements", statement))["Responses"][0]["Error"]["Code"]
+    == "ResourceNotFound");
+  CAF_CHECK(ok("ListStreams", json::object())["Streams"].empty());
+  CAF_CHECK(message_of("CreateTable", table_request("items"))
+              .find("items exists in east")
+            != std::string::npos);
+  who.region = "east";
+  CAF_CHECK(ok("GetItem", key).contains("Item"));
+}
+
+CAF_TEST(a table moves with its replicas) {
+  CAF_CHECK(!is_seen_in("west") && is_seen_in("elsewhere"));
+  ok("UpdateTable", request("Create", {"west"}));
+  CAF_CHECK(is_seen_in("east") && is_seen_in("west") && !is_seen_in("north"));
+  // Another worker, whose cache nothing updates.
+  dynamodb::service other{store};
+  auto item = request_for("items", R"({"Item": {"p": {"S": "x"}}})");
+  CAF_CHECK_EQUAL(error_type(wait_for(begin(other, "PutItem", item))), "");
+  who.region = "west";
+  ok("UpdateTable", request("Delete", {"east"}));
+  CAF_CHECK(!is_seen_in("east") && is_seen_in("west"));
+  who.region = "east";
+  CAF_CHECK_EQUAL(error_type(wait_for(begin(other, "PutItem", item))),
+                  "ResourceNotFoundException");
+}
+
+CAF_TEST(a table from before the upgrade stays in all regions) {
+  ok("DeleteTable", items);
+  store.has_old_member = true;
+  create("items");
+  store.has_old_member = false;
+  ok("UpdateTable", request("Create", {"west"}));
+  CAF_CHECK(is_seen_in("north"));
+  ok("UpdateTable", request("Delete", {"west"}));
+  CAF_CHECK(is_seen_in("west"));
+}
+
+CAF_TEST(an unsigned request belongs to no region) {
+  who.has_region = false;
+  CAF_CHECK(is_seen_in("west"));
+  ok("DeleteTable", items);
+  create("items");
+  who.has_region = true;
+  CAF_CHECK(is_seen_in("west"));
+}
+
+CAF_TEST(a table outlasts the data centre of its region) {
+  for (auto& x : cluster().members)
+    if (x.data_centre == "east")
+      x.state = member_state::removed;
+  CAF_CHECK(is_seen_in("west"));
+}
+
+CAF_TEST(a page of names skips the tables of other regions) {
+  for (int i = 100; i < 250; ++i) {
+    who.region = i % 70 == 0 ? "west" : "east";
+    create(std::to_string(i));
+  }
+  who.region = "west";
+  CAF_CHECK(ok("ListTables", {{"Limit", 1}}) == R"({
+    "TableNames": ["140"], "LastEvaluatedTableName": "140"})"_json);
+  CAF_CHECK(ok("ListTables", {{"Limit", 1}, {"ExclusiveStartTableName", "140"}})
+            == R"({"TableNames": ["210"]})"_json);
 }
 
 CAF_TEST(a signature need not name a data centre) {
@@ -215,7 +335,9 @@ CAF_TEST(a region has its own overrides and deletion protection) {
 }
 
 CAF_TEST(protection from a region without a replica holds in the others) {
+  ok("DeleteTable", items);
   who.region = "elsewhere";
+  create("items");
   update("items", R"({"DeletionProtectionEnabled": true})");
   ok("UpdateTable", request("Create", {"west"}));
   who.region = "west";

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE dynamodb.partitions
 
+#include "covey/core/dynamodb/gateway/catalog.hpp"
 #include "covey/core/dynamodb/rows/call_format.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 #include "covey/tests/core/dynamodb/service_fixture.hpp"
@@ -498,16 +499,44 @@ CAF_TEST(a stream continues in order after splits inside it) {
   CAF_CHECK(replay_stream() == scan());
 }
 
-CAF_TEST(a description counts a small table in all its partitions) {
-  separate_parts();
-  split_items(64);
-  for (int i = 0; i < 20; ++i)
-    ok("UpdateItem", increment(i, "red"));
+CAF_TEST(a description takes its counts from the usage and writes nothing) {
+  store.usage_of_tables = {{0, 20, 400}, {1, 7, 90}};
   pass(100);
+  std::string kinds;
+  store.inject = [&kinds](const memory_store::calls& xs) {
+    kinds += xs.front().argument.front();
+    return fault::none;
+  };
   auto described = ok("DescribeTable", {{"TableName", "things"}}).at("Table");
-  CAF_CHECK_EQUAL(described.at("ItemCount").get<int>(), 20);
-  CAF_CHECK_EQUAL(
-    described["GlobalSecondaryIndexes"][0].at("ItemCount").get<int>(), 20);
+  store.inject = nullptr;
+  CAF_CHECK(
+    kinds
+    == std::string(1, static_cast<char>(dynamodb::call_kind::find_by_name)));
+  CAF_CHECK(described["ItemCount"] == 20 && described["TableSizeBytes"] == 400);
+  auto index = described["GlobalSecondaryIndexes"][0];
+  CAF_CHECK(index["ItemCount"] == 7 && index["IndexSizeBytes"] == 90);
+}
+
+CAF_TEST(a counting job of the last release does not block other jobs) {
+  dynamodb::catalog tables{store};
+  auto fail = [](const covey::request_failure& x) {
+    CAF_FAIL(x.text);
+  };
+  size_t jobs = 0;
+  auto count_jobs = [&jobs](const dynamodb::table_ptr& x) {
+    jobs = x->jobs.size();
+  };
+  auto plan_count = [](dynamodb::table_record& x) {
+    x.jobs.push_back({dynamodb::table_job::kind::count});
+    return true;
+  };
+  tables.update(table, plan_count, count_jobs, fail);
+  store.advance(0);
+  CAF_CHECK_EQUAL(jobs, 1U);
+  pass(5000);
+  tables.load(table, 0, count_jobs, fail);
+  store.advance(0);
+  CAF_CHECK_EQUAL(jobs, 0U);
 }
 
 CAF_TEST(a leader never goes back to the schema of a slow gateway) {

@@ -62,10 +62,6 @@ CAF_TEST(all slices are bulk except the first of a Query) {
   CAF_CHECK_EQUAL(slices, "bbb");
   read("ExecuteStatement", {{"Statement", "SELECT * FROM indexed"}});
   CAF_CHECK_EQUAL(slices, "bbb");
-  watch(call_kind::count);
-  CAF_CHECK(ok("DescribeTable", scan)["Table"]["ItemCount"] == 700);
-  CAF_CHECK_EQUAL(slices.find('o'), std::string::npos);
-  CAF_CHECK_GREATER_OR_EQUAL(slices.size(), 3u);
 }
 
 CAF_TEST(a distant leader returns the same page in one slice) {

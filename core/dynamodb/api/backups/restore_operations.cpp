@@ -179,7 +179,7 @@ void begin_restore(api_exchange& x, const restore_target& target,
   require_archiver(x);
   check_encryption(target.options.kms_key.value_or(""), x.parts().data);
   target.apply_to(table, x.parts().data.date_ms());
-  table.regions = regions_of_new_table(x.who().region, x.parts().data);
+  table.regions = regions_of_new_table(x.who(), x.parts().data);
   create_table(x, std::move(table), [&x](const table_ptr& created) {
     const auto& data = x.parts().data;
     json_writer out;

@@ -131,7 +131,7 @@ void handle_create_table(api_exchange& x, json_value request) {
   auto wanted = read_new_table(request, x.parts().data.date_ms());
   auto replicas = read_replica_update(request);
   x.require(wanted.name, table_right::admin);
-  wanted.regions = regions_of_new_table(x.who().region, x.parts().data);
+  wanted.regions = regions_of_new_table(x.who(), x.parts().data);
   check_encryption(decode_table_settings(wanted.settings).kms_key,
                    x.parts().data);
   apply_replica_update(wanted, replicas, x.who().region, x.parts().data);
