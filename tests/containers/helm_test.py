@@ -18,6 +18,7 @@ ADMIN = {"name": "ops", "certificate": True, "role": "admin"}
 AWKWARD = 'a: "b" #c\n{{ .Release.Name }} $(POD_NAME) $$ \\ é <&>'
 SAME_TEAM = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"team": "1"}}}
 APART = {"requiredDuringSchedulingIgnoredDuringExecution": [SAME_TEAM]}
+TRIGGER = {"table": "Orders", "url": "http://function:8080/$(A)"}
 EVERYTHING: dict[str, Any] = {
     "image": {"tag": "1.10", "pullSecrets": ["007"]},
     "storage": {"className": "no"},
@@ -28,6 +29,7 @@ EVERYTHING: dict[str, Any] = {
     "backup": {"schedule": "*/5 * * * *", "deadlineSeconds": 1000000, "keySecret": "12"},
     "monitoring": {"enabled": True, "labels": {"release": "true"}},
     "archiver": ARCHIVER | {"caSecret": "1", "encryptionKeySecret": "no", "extraArgs": [AWKWARD]},
+    "triggers": {"off": TRIGGER | {"table": "1e3", "caSecret": "1", "extraArgs": [AWKWARD]}},
     "dashboard": {"enabled": True},
     "upgrade": {"finish": "0.6.0"},
     "autoscaler": {"enabled": True},
@@ -83,6 +85,9 @@ class RenderTest(unittest.TestCase):
             ("location", {"archiver": ARCHIVER | {"location": "/tmp/lost-with-the-pod"}}),
             ("endpoint", {"archiver": ARCHIVER | {"endpoint": ""}}),
             ("keep", {"archiver": ARCHIVER | {"keep": "35"}}),
+            ("dynamodb.enabled", {"triggers": {"mail": TRIGGER}}),
+            ("url", EVERYTHING | {"triggers": {"mail": {"table": "Orders"}}}),
+            ("Mail", EVERYTHING | {"triggers": {"Mail": TRIGGER}}),
             # An empty list of names would allow the deletion of every claim.
             ("mostNodes", {"autoscaler": {"mostNodes": 3}}),
             ("password", {"access": {"users": [ADMIN | {"password": "secret"}]}}),
@@ -147,6 +152,18 @@ class RenderTest(unittest.TestCase):
         self.assertNotIn("--s3-credentials-file", text)
         self.assertIn("--s3-credentials-file", json.dumps(render({"archiver": ARCHIVER})))
 
+    def test_a_trigger_runs_twice_and_may_reach_the_dynamodb_port(self) -> None:
+        values = {"dynamodb": {"enabled": True}, "triggers": {"mail": TRIGGER}}
+        values |= {"tls": {"enabled": False}, "networkPolicy": {"enabled": True}}
+        [spec] = [x["spec"] for x in render(values) if x["metadata"]["name"].endswith("-mail")]
+        self.assertEqual(spec["replicas"], 2)
+        [container] = spec["template"]["spec"]["containers"]
+        command = "covey trigger Orders --name=mail --post=http://function:8080/$$(A)"
+        command += " --endpoint-url=http://covey-client:8000"
+        self.assertEqual(container["command"] + container["args"], command.split())
+        own_pods = spec_of("NetworkPolicy", values)["ingress"][0]
+        self.assertIn({"port": 8000}, own_pods["ports"])
+
     def test_a_digest_replaces_the_tag_in_every_pod(self) -> None:
         digest = "sha256:" + "0" * 64
         text = json.dumps(render(EVERYTHING | {"image": {"digest": digest}}))
@@ -154,7 +171,7 @@ class RenderTest(unittest.TestCase):
 
     def test_an_upgrade_with_reuse_values_can_omit_the_newer_values(self) -> None:
         values: dict[str, Any] = {"access": {"users": [ADMIN]}}
-        newer = "description", "service", "podLabels", "archiver", "upgrade"
+        newer = "description", "service", "podLabels", "archiver", "upgrade", "triggers"
         older = values | dict.fromkeys(newer)
         for section, key in ("image", "digest"), ("backup", "keySecret"), ("placement", "affinity"):
             older[section] = {key: None}
@@ -193,7 +210,8 @@ class RenderTest(unittest.TestCase):
             self.assertTrue(all(x["from"] for x in rules))
             return [{x["port"] for x in rule["ports"]} for rule in rules]
 
-        self.assertEqual(admitted(EVERYTHING), [{7101}, {7101, 6379, 17379, 8000, 11211}, {7201}])
+        clients = {7101, 6379, 17379, 8000, 11211}
+        self.assertEqual(admitted(EVERYTHING), [{7101, 8000}, clients, {7201}])
         self.assertEqual(admitted({"networkPolicy": {"clients": [], "monitors": []}}), [{7101}])
 
     @unittest.skipUnless(shutil.which("promtool"), "promtool is not installed")
@@ -220,6 +238,7 @@ class RenderTest(unittest.TestCase):
             case(backup, "covey-0", 1, "CoveyNeverBackedUp", False),
             case(deadline, "covey-0", 0, "CoveyArchiverNeverStarted", True),
             case(deadline, "covey-0", 1, "CoveyArchiverNeverStarted", False),
+            case(deadline, "covey-0", 1, "CoveyTriggerNeverStarted", True),
         ]
         folder = runtime().directory()
         (folder / "rules").write_text(json.dumps(spec_of("PrometheusRule", EVERYTHING)))

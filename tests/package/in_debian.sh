@@ -37,7 +37,7 @@ wait_for covey put greeting hello
 is "the owner of the data" "$(stat -c '%U %a' /var/lib/covey)" "covey 750"
 is "the owner of the log" "$(stat -c '%U %a' /var/log/covey/covey.log)" "covey 640"
 is "the user of the node" "$(stat -c %U "/proc/$(property MainPID)")" covey
-systemd-analyze verify --man=no covey{,-archiver,-standby}.service
+systemd-analyze verify --man=no covey{,-archiver,-standby,-trigger@orders}.service
 systemd-analyze security --no-pager covey.service | tail -n 1
 
 say "starts the archiver"

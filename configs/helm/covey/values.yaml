@@ -157,6 +157,28 @@ archiver:
   resources:
     requests: {cpu: 250m, memory: 512Mi}
 
+# Each posts the changes of a DynamoDB table to a function, as `covey trigger --name NAME`. A name
+# has 3 to 40 characters from a-z 0-9 -. Only `table` and `url` are required.
+triggers: {}
+  # orders:
+  #   table: Orders
+  #   url: http://orders-function:8080/2015-03-31/functions/function/invocations
+  #   # One copy delivers, and the others stand by.
+  #   replicas: 2
+  #   # Where a new trigger begins: TRIM_HORIZON, LATEST or a time.
+  #   start: TRIM_HORIZON
+  #   # Receives the records that keep failing. Without it, they are retried for ever.
+  #   setAsideTable: failed-records
+  #   # Its client certificate. By default RELEASE-trigger-tls.
+  #   tlsSecret: ""
+  #   # With access control, a Secret whose entry `credentials` is an AWS credentials file.
+  #   credentialsSecret: ""
+  #   # Secrets for the function: `ca.crt` verifies it, and `headers` has lines such as "Authorization: ...".
+  #   caSecret: ""
+  #   headersSecret: ""
+  #   extraArgs: [--concurrency=4]
+  #   resources: {requests: {cpu: 100m, memory: 128Mi}}
+
 monitoring:
   # Creates a PodMonitor and a PrometheusRule, which need the Prometheus Operator.
   enabled: false

@@ -15,6 +15,9 @@
 {{- if and .Values.autoscaler.enabled .Values.placement.racksFromZones }}
 {{- fail "the autoscaler needs one StatefulSet per rack: switch off autoscaler.enabled or placement.racksFromZones" }}
 {{- end }}
+{{- if and .Values.triggers (not .Values.dynamodb.enabled) }}
+{{- fail "triggers need the DynamoDB port: set dynamodb.enabled" }}
+{{- end }}
 {{- range $label, $_ := include "covey.labels" (list . "node") | fromYaml }}
 {{- if hasKey ($.Values.podLabels | default dict) $label }}
 {{- fail (printf "the chart selects pods by %s: remove it from podLabels" $label) }}

@@ -25,7 +25,7 @@ spec:
         cert: {secret: {name: {{ $secret }}, key: tls.crt}}
         keySecret: {name: {{ $secret }}, key: tls.key}
       {{- end }}
-{{- if or $monitoring.sharedAlerts .Values.backup.enabled (.Values.archiver).enabled }}
+{{- if or $monitoring.sharedAlerts .Values.backup.enabled (.Values.archiver).enabled .Values.triggers }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -64,6 +64,23 @@ spec:
             summary: "The archiver of {{ .Release.Namespace }}/{{ .Release.Name }} has not started"
             action: Run 'kubectl -n {{ .Release.Namespace }} logs deployment/{{ .Release.Name }}-archiver', and check its Secrets.
             runbook: docs/how-to/kubernetes.md#back-up-continuously
+    {{- end }}
+    {{- if .Values.triggers }}
+    # CoveyTriggerBehind needs a first report.
+    - name: covey-triggers
+      rules:
+        {{- range $name, $trigger := .Values.triggers }}
+        - alert: CoveyTriggerNeverStarted
+          expr: >-
+            absent(covey_trigger_up{job="covey", namespace="{{ $.Release.Namespace }}",
+            pod=~"{{ $.Release.Name }}-[0-9]+", table="{{ $trigger.table }}", trigger="{{ $name }}"})
+          for: 30m
+          labels: {severity: ticket, namespace: {{ quote $.Release.Namespace }}, statefulset: {{ quote $.Release.Name }}, trigger: {{ quote $name }}}
+          annotations:
+            summary: "The trigger {{ $name }} of {{ $.Release.Namespace }}/{{ $.Release.Name }} has not started"
+            action: Run 'kubectl -n {{ $.Release.Namespace }} logs deployment/{{ $.Release.Name }}-trigger-{{ $name }}'.
+            runbook: docs/how-to/kubernetes.md#run-triggers
+        {{- end }}
     {{- end }}
     {{- if $monitoring.sharedAlerts }}
     {{- (.Files.Get "files/alerts.yml" | fromYaml).groups | required "files/alerts.yml must link to configs/monitoring/alerts.yml" | toYaml | nindent 4 }}

@@ -15,6 +15,9 @@ spec:
             matchLabels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
       ports:
         - port: 7101
+        {{- if .Values.triggers }}
+        - port: {{ int .Values.dynamodb.port }}
+        {{- end }}
     {{- /* A rule without peers would admit everyone. */}}
     {{- with .Values.networkPolicy.clients }}
     # Applications.
