@@ -1,4 +1,4 @@
-"""boto3 on three data centres: global tables, and eventual reads that stay local."""
+"""boto3 on three data centres: regional and global tables, and reads that stay local."""
 
 import re
 import unittest
@@ -16,7 +16,16 @@ from tests.harness.dynamodb import (
     endpoint_of,
     start_serving,
 )
-from tests.harness.dynamodb_sdk import Item, SdkCase, create_table, definitions, plain, scan, typed
+from tests.harness.dynamodb_sdk import (
+    Item,
+    SdkCase,
+    create_table,
+    definitions,
+    index,
+    plain,
+    scan,
+    typed,
+)
 from tests.harness.loopback import isolate
 
 # They take several slices to read.
@@ -51,7 +60,9 @@ class RegionsTest(SdkCase):
     def start_regions(self, replication: str) -> Any:
         """n1 is in dc1, and so on."""
         cluster = dynamodb_cluster(
-            3, {"dynamodb": TABLES["dynamodb"] | {"replication": replication}}
+            3,
+            {"dynamodb": TABLES["dynamodb"] | {"replication": replication}},
+            {"runtime.workers": 2},
         )
         self.own(cluster)
         spread(cluster, 1)
@@ -84,10 +95,46 @@ class RegionsTest(SdkCase):
         backups = cluster.home / "backups"
         self.done(cluster.covey("--keyspace", "dynamodb", "backup", backups))
         first.update_table(**replica_updates("Delete", "dc2", "dc3"))
-        self.assertEqual(replicas_seen_by(third), {})
+        self.assertEqual(replicas_seen_by(first), {})
+        self.assertEqual(outcome_of_get(third, ConsistentRead=True), "ResourceNotFoundException")
         self.done(cluster.covey("keyspace", "empty", "dynamodb", "--yes"))
         self.done(cluster.covey("--keyspace", "dynamodb", "restore", backups))
         self.assertEqual(replicas_seen_by(third), active)
+
+    def test_a_table_without_replicas_exists_only_in_its_region(self) -> None:
+        cluster = self.start_regions("dc1:1,dc2:1,dc3:1")
+        first, second = (self.regional_client(cluster[x]) for x in ("n1", "n2"))
+        fill_table(first)
+        self.assertEqual(outcome_of_get(second), "ResourceNotFoundException")
+        self.assertEqual(second.list_tables()["TableNames"], [])
+        with self.assertRaisesRegex(ClientError, "ResourceNotFoundException"):
+            second.delete_table(TableName="Orders")
+        with self.assertRaisesRegex(ClientError, "ValidationException.*Orders exists in dc1"):
+            fill_table(second)
+        # Its signature names no data centre.
+        self.assertEqual(outcome_of_get(self.client(cluster["n2"]), ConsistentRead=True), "found")
+
+    def test_a_description_counts_items_and_index_entries(self) -> None:
+        client = self.regional_client(self.start_regions("dc1:1,dc2:1,dc3:1")["n3"])
+        create_table(
+            client,
+            "Orders",
+            ["id", "n"],
+            AttributeDefinitions=definitions(id="S", n="S", g="S", l="S"),
+            GlobalSecondaryIndexes=[index("by_g", "g", projection="KEYS_ONLY")],
+            LocalSecondaryIndexes=[index("by_l", "id", "l")],
+        )
+        for n, more in enumerate([{"g": "x", "v": "12345"}, {"l": "x"}, {"l": "y"}, {}]):
+            client.put_item(TableName="Orders", Item=typed({"id": "a", "n": str(n)} | more))
+        client.delete_item(TableName="Orders", Key=typed({"id": "a", "n": "3"}))
+
+        def counts() -> list[tuple[int, int]]:
+            table = client.describe_table(TableName="Orders")["Table"]
+            indexes = table["GlobalSecondaryIndexes"] + table["LocalSecondaryIndexes"]
+            own = table["ItemCount"], table["TableSizeBytes"]
+            return [own, *((x["ItemCount"], x["IndexSizeBytes"]) for x in indexes)]
+
+        wait_until(lambda: counts() == [(3, 27), (1, 7), (2, 14)], WAIT_SECONDS, "exact counts")
 
     def start_with_distant_leader(self, limit: str) -> tuple[Any, Any]:
         """Returns a client of n3 that never retries, once n3 serves its reads."""
@@ -97,7 +144,9 @@ class RegionsTest(SdkCase):
                 "keyspace", "alter", "dynamodb", "--leaders", "dc1", "--stale-reads", limit
             )
         )
-        fill_table(self.regional_client(cluster["n1"]))
+        first = self.regional_client(cluster["n1"])
+        fill_table(first)
+        first.update_table(**replica_updates("Create", "dc3"))
         client = self.regional_client(cluster["n3"], config=Config(retries={"max_attempts": 0}))
 
         def reads_locally() -> bool:
@@ -129,6 +178,24 @@ class RegionsTest(SdkCase):
         self.assertEqual([plain(x) for x in page["Items"]], ITEMS[:4:-1])
         self.assertEqual(plain(page["LastEvaluatedKey"]), {"id": "a", "n": 5})
 
+    def test_a_restarted_node_serves_a_table_that_it_has_never_used(self) -> None:
+        cluster, _ = self.start_with_distant_leader("600s")
+        cluster["n3"].kill()
+        cluster["n3"].start()
+
+        def has_current_replica() -> bool:
+            cluster.covey("--keyspace", "dynamodb", "--consistency", "ONE", "get", "k", via="n3")
+            return bool(cluster.statistic("n3", "raft.stale_reads") > 0)
+
+        wait_until(has_current_replica, WAIT_SECONDS, "n3 has heard from the leader")
+        self.freeze_other_regions(cluster)
+        # Each has its own connection, so both workers get some.
+        for _ in range(8):
+            client = self.regional_client(cluster["n3"], config=Config(retries={"max_attempts": 0}))
+            self.assertEqual(outcome_of_get(client), "found")
+            self.assertEqual(replicas_seen_by(client), {"dc1": "ACTIVE"})
+        self.assertEqual(client.list_tables()["TableNames"], ["Orders"])
+
     def test_a_region_notices_a_deleted_table_and_its_own_isolation(self) -> None:
         cluster, client = self.start_with_distant_leader("2s")
 
@@ -136,9 +203,11 @@ class RegionsTest(SdkCase):
             wait_until(lambda: outcome_of_get(client) == outcome, WAIT_SECONDS, outcome)
 
         first = self.regional_client(cluster["n1"])
-        first.delete_table(TableName="Orders")
+        first.update_table(**replica_updates("Delete", "dc3"))
         wait_for("ResourceNotFoundException")
-        fill_table(first)
+        first.delete_table(TableName="Orders")
+        # A table of all regions, because this client's region is no data centre.
+        fill_table(self.client(cluster["n1"]))
         wait_for("found")
         self.freeze_other_regions(cluster)
         wait_for("InternalServerError")
