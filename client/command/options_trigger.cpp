@@ -132,7 +132,7 @@ void add_trigger(CLI::App& app, trigger_arguments& out) {
                  ->option_text("URL");
   command
     .add_flag("--remove", out.removes,
-              "Delete a stopped trigger's checkpoint, and its alerts")
+              "Delete a stopped trigger's checkpoint, and end its alerts")
     ->excludes(post);
   command
     .add_option("--name", out.name,

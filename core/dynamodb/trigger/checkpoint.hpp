@@ -1,5 +1,5 @@
 // A trigger's checkpoint and lease, which are one item of a table
-// (docs/internals/design/triggers.md).
+// (docs/reference/triggers.md).
 
 #pragma once
 
