@@ -151,8 +151,10 @@ void batch_router::peer_lost(member_index peer, const host_share& share,
 void batch_router::abandon_replica(route& r, lane& l, uint64_t now_ms) {
   r.avoided = l.replica;
   r.avoided_until_ms = now_ms + avoid_replica_ms;
+  // In a data centre that is cut off, a replica that has just started refuses
+  // what its neighbour can serve.
   for (auto& x : l.requests)
-    x.may_be_stale = false;
+    x.may_be_stale = !std::exchange(x.has_left_replica, true);
   requeue(r, l, 0);
 }
 

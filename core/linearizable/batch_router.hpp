@@ -31,6 +31,8 @@ struct routed_request {
   /// The router sets it for a read that must wait for the leader's log. Such
   /// reads have their own lanes, so that they do not delay the others.
   bool awaits_log = false;
+  /// The router sets it once a nearby replica has failed to serve a stale read.
+  bool has_left_replica = false;
 };
 
 struct routed_completion {
@@ -182,7 +184,8 @@ private:
   void finish(route& r, lane& l, const batch_response& response);
   void unpark(route& r);
   static void requeue(route& r, lane& l, size_t first);
-  /// Queues the stale reads of the lane for the leader.
+  /// Queues the stale reads of the lane for a second nearby replica, or after
+  /// that for the leader.
   static void abandon_replica(route& r, lane& l, uint64_t now_ms);
   /// Fails the requests whose deadline is before `before_ms`, or for stale
   /// reads before `stale_before_ms`.

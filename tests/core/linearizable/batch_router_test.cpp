@@ -70,6 +70,7 @@ struct fixture {
   uint64_t now_ms = 1000;
   uint64_t tickets = 0;
   uint64_t numbers = 0;
+  std::optional<member_index> second_neighbour;
   batch_router router{
     {},
     [](const partition_id&) {
@@ -78,8 +79,8 @@ struct fixture {
     [this] {
       return batch_number{1, ++numbers};
     },
-    [](const partition_id&, auto, std::optional<member_index> avoided) {
-      return avoided ? std::nullopt : std::optional{neighbour};
+    [this](const partition_id&, auto, std::optional<member_index> avoided) {
+      return avoided == neighbour ? second_neighbour : std::optional{neighbour};
     }};
 };
 
@@ -150,6 +151,16 @@ CAF_TEST(a replica that refuses or is lost is avoided for a while) {
   submit(false, true);
   CAF_CHECK_EQUAL(take_one().first, neighbour);
   router.peer_lost(neighbour, {}, now_ms);
+  CAF_CHECK_EQUAL(take_one().first, leader);
+}
+
+CAF_TEST(a refused read tries one more replica before the leader) {
+  second_neighbour = 7;
+  submit(false, true);
+  respond(take_one(), kind::refused);
+  auto second = take_one();
+  CAF_CHECK(second.first == 7 && second.second.may_be_stale);
+  respond(second, kind::refused);
   CAF_CHECK_EQUAL(take_one().first, leader);
 }
 

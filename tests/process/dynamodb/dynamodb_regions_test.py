@@ -196,6 +196,32 @@ class RegionsTest(SdkCase):
             self.assertEqual(replicas_seen_by(client), {"dc1": "ACTIVE"})
         self.assertEqual(client.list_tables()["TableNames"], ["Orders"])
 
+    def test_a_node_that_starts_during_an_outage_reads_from_its_neighbour(self) -> None:
+        options = {"replication": "dc1:2,dc2:2", "leaders": "dc1", "stale-reads": "600s"}
+        cluster = dynamodb_cluster(4, {"dynamodb": TABLES["dynamodb"] | options})
+        self.own(cluster)
+        spread(cluster, 2)
+        start_serving(cluster)
+        fill_table(self.client(cluster["n1"]))
+        neighbour = self.client(cluster["n3"])
+
+        def reads_locally() -> bool:
+            before = cluster.statistic("n3", "raft.stale_reads")
+            is_found = outcome_of_get(neighbour) == "found"
+            return is_found and cluster.statistic("n3", "raft.stale_reads") >= before + 2
+
+        wait_until(reads_locally, WAIT_SECONDS, "n3 serves eventual reads")
+        cluster["n4"].kill()
+        self.freeze_other_regions(cluster)
+        cluster["n4"].start()
+        wait_until(cluster["n4"].is_ready, WAIT_SECONDS, "n4 is ready")
+        once = Config(retries={"max_attempts": 0})
+        client = boto3.client("dynamodb", endpoint_url=endpoint_of(cluster["n4"]), config=once)
+        self.addCleanup(client.close)
+        wait_until(lambda: outcome_of_get(client) == "found", WAIT_SECONDS, "n4 reaches n3")
+        self.assertEqual(scan(client, "Orders"), ITEMS)
+        self.assertEqual(replicas_seen_by(client), {})
+
     def test_a_region_notices_a_deleted_table_and_its_own_isolation(self) -> None:
         cluster, client = self.start_with_distant_leader("2s")
 
