@@ -16,8 +16,13 @@ core::table_rate measure_rate(usage_meter& x, uint64_t elapsed_ms) {
     requests += counter.value;
   uint64_t rejections = x.rate_rejections;
   auto admitted = requests - std::exchange(x.reported_requests, requests);
+  // The exchange fails only if a new trim has started the time again.
+  uint64_t alert_ms = x.trim_alert_ms;
+  x.trim_alert_ms.compare_exchange_strong(
+    alert_ms, alert_ms - std::min(alert_ms, elapsed_ms));
   return {(admitted * 1000 + elapsed_ms / 2) / elapsed_ms,
-          std::exchange(x.reported_rate_rejections, rejections) != rejections};
+          std::exchange(x.reported_rate_rejections, rejections) != rejections,
+          0, alert_ms != 0};
 }
 
 /// Also drops the meters of tables that are neither listed nor in use.
@@ -33,7 +38,7 @@ void measure_tables(keyspace_meter& meter, uint64_t elapsed_ms,
   for (auto i = tables->begin(); i != tables->end();) {
     auto& [id, x] = *i;
     auto rate = measure_rate(*x, elapsed_ms);
-    auto is_busy = rate.rate != 0 || rate.is_throttled;
+    auto is_busy = rate.rate != 0 || rate.is_throttled || rate.is_stream_trimmed;
     if (is_busy)
       out.table_rates[id] = rate;
     auto is_listed = listed.count(id) != 0;
@@ -74,6 +79,7 @@ core::keyspace_usage usage_exchange::measure(uint32_t keyspace,
   auto own = measure_rate(meter, elapsed_ms);
   core::keyspace_usage result{keyspace, *meter.local.lock(), own.rate,
                               own.is_throttled};
+  result.is_stream_trimmed = own.is_stream_trimmed;
   measure_tables(meter, elapsed_ms, result);
   return result;
 }

@@ -31,6 +31,8 @@ struct usage_meter {
   /// Two of these at the last report. Only the usage exchange uses them.
   uint64_t reported_requests = 0;
   uint64_t reported_rate_rejections = 0;
+  /// How much longer this node reports that it has trimmed a stream.
+  std::atomic<uint64_t> trim_alert_ms{0};
 
   // For the request path, which takes no lock.
   std::atomic<uint64_t> total_bytes{0};
@@ -74,6 +76,7 @@ struct keyspace_meter : usage_meter {
     *total.lock() = {};
     *room.lock() = {};
     total_bytes = 0;
+    trim_alert_ms = 0;
   }
 };
 
@@ -87,6 +90,9 @@ public:
   keyspace_meter& of(uint32_t keyspace) {
     return meters_.lock()->try_emplace(keyspace, workers_).first->second;
   }
+
+  /// dynamodb.stream-budget-mb.
+  std::atomic<uint64_t> stream_budget_mb{0};
 
 private:
   uint32_t workers_;

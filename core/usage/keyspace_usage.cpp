@@ -13,6 +13,20 @@ namespace {
 constexpr uint8_t usage_is_complete = 1;
 constexpr uint8_t usage_is_estimate = 2;
 constexpr uint8_t usage_is_throttled = 4;
+constexpr uint8_t usage_is_stream_trimmed = 8;
+
+/// For keyspaces and tables.
+template <class Usage>
+uint8_t flags_of_rate(const Usage& x) {
+  return (x.is_throttled ? usage_is_throttled : 0)
+         | (x.is_stream_trimmed ? usage_is_stream_trimmed : 0);
+}
+
+template <class Usage>
+void set_flags_of_rate(uint8_t flags, Usage& x) {
+  x.is_throttled = (flags & usage_is_throttled) != 0;
+  x.is_stream_trimmed = (flags & usage_is_stream_trimmed) != 0;
+}
 
 void write_table_sizes(byte_writer& out, const std::vector<table_size>& xs) {
   out.varint(xs.size());
@@ -40,7 +54,7 @@ void write_table_usage(byte_writer& out, const keyspace_usage& row) {
   for (const auto& [id, x] : row.table_rates) {
     out.u32(id);
     out.varint(x.rate);
-    out.u8(x.is_throttled ? usage_is_throttled : 0);
+    out.u8(flags_of_rate(x));
     out.varint(x.member_millirate);
   }
 }
@@ -51,7 +65,9 @@ void read_table_usage(byte_reader& in, keyspace_usage& row) {
   row.data.tables = read_table_sizes(in);
   for (auto n = in.varint(); n > 0 && in.ok(); --n) {
     auto& x = row.table_rates[in.u32()];
-    x = {in.varint(), (in.u8() & usage_is_throttled) != 0, in.varint()};
+    x.rate = in.varint();
+    set_flags_of_rate(in.u8(), x);
+    x.member_millirate = in.varint();
   }
 }
 
@@ -85,6 +101,20 @@ void read_part_sizes(byte_reader& in, data_count& count) {
     for (auto n = in.varint(); n > 0 && in.ok(); --n)
       table.parts.push_back(
         {static_cast<uint32_t>(in.varint()), in.varint(), in.varint()});
+  });
+}
+
+void write_stream_sizes(byte_writer& out, const data_count& count) {
+  out.varint(count.stream_bytes);
+  for_each_table_size(count, [&out](const table_size& table) {
+    out.varint(table.stream_bytes);
+  });
+}
+
+void read_stream_sizes(byte_reader& in, data_count& count) {
+  count.stream_bytes = in.varint();
+  for_each_table_size(count, [&in](table_size& table) {
+    table.stream_bytes = in.varint();
   });
 }
 
@@ -132,7 +162,7 @@ std::string encode_usage(const usage_list& x) {
     out.varint(row.data.slots);
     out.u8((row.data.is_complete ? usage_is_complete : 0)
            | (row.data.is_estimate ? usage_is_estimate : 0)
-           | (row.is_throttled ? usage_is_throttled : 0));
+           | flags_of_rate(row));
     out.varint(row.rate);
     out.varint(row.member_millirate);
     out.varint(row.data.layout);
@@ -151,6 +181,8 @@ std::string encode_usage(const usage_list& x) {
     write_claims(out, row.data);
   for (const auto& row : x)
     write_part_sizes(out, row.data);
+  for (const auto& row : x)
+    write_stream_sizes(out, row.data);
   return result;
 }
 
@@ -162,7 +194,7 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
     auto flags = in.u8();
     row.data.is_complete = (flags & usage_is_complete) != 0;
     row.data.is_estimate = (flags & usage_is_estimate) != 0;
-    row.is_throttled = (flags & usage_is_throttled) != 0;
+    set_flags_of_rate(flags, row);
     row.rate = in.varint();
     row.member_millirate = in.varint();
     row.data.layout = in.varint();
@@ -183,6 +215,9 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
       read_claims(in, row.data);
   for (auto& row : result)
     read_part_sizes(in, row.data);
+  if (in.ok() && in.remaining() > 0)
+    for (auto& row : result)
+      read_stream_sizes(in, row.data);
   if (!in.ok())
     return std::nullopt;
   return result;

@@ -21,7 +21,7 @@ struct part_size {
   uint64_t bytes = 0;
 };
 
-/// Of a DynamoDB table. The bytes include its indexes and streams.
+/// Of a DynamoDB table. The bytes include its indexes, but not its streams.
 struct table_size {
   uint32_t id = 0;
   uint64_t items = 0;
@@ -30,18 +30,25 @@ struct table_size {
   std::string name{};
   /// Without those that are empty.
   std::vector<part_size> parts{};
+  /// Release 0.5.0 counts these in `bytes` instead.
+  uint64_t stream_bytes = 0;
 };
+
+/// A member reports a trim of a stream for this long.
+inline constexpr uint64_t stream_trim_alert_ms = 3'600'000;
 
 /// As in `keyspace_usage`.
 struct table_rate {
   uint64_t rate = 0;
   bool is_throttled = false;
   uint64_t member_millirate = 0;
+  bool is_stream_trimmed = false;
 };
 
 struct partition_size {
   uint32_t id = 0;
   uint64_t keys = 0;
+  /// With the streams of its tables.
   uint64_t bytes = 0;
   /// Not set by release 0.4.0.
   std::optional<std::vector<table_size>> tables{};
@@ -66,6 +73,8 @@ struct data_count {
   /// Of a keyspace that evicts keys, by partition. A member has those of the
   /// partitions that it leads. A total has all that are known, for `layout`.
   std::map<uint32_t, room_claim> claims{};
+  /// Of a total, beside `bytes`: the streams of tables, also of deleted ones.
+  uint64_t stream_bytes = 0;
 
   /// Adds the count of other slots, or of another copy.
   void add(const data_count& x);
@@ -83,6 +92,8 @@ struct keyspace_usage {
   uint64_t member_millirate = 0;
   /// By the table's ID, without idle tables.
   std::map<uint32_t, table_rate> table_rates{};
+  /// A stream has recently lost records that were not yet 24 hours old.
+  bool is_stream_trimmed = false;
 };
 
 using usage_list = std::vector<keyspace_usage>;

@@ -140,8 +140,18 @@ partition_size partition_ledger::size(uint32_t partition,
     return keys < heads ? share_of(at_least_zero(bytes), keys, heads)
                         : at_least_zero(bytes);
   };
+  // Stream records can be far more numerous than items, and are outside the
+  // quotas, so they must not enter the estimate of the other keys.
+  auto streams = count.tables.size_of_streams(UINT64_MAX);
+  auto own_streams = count.tables.size_of_streams(keys);
+  auto other_heads = heads - std::min(heads, streams.heads);
+  auto own_heads = keys - own_streams.heads;
+  auto other_bytes
+    = at_least_zero(count.key_bytes - static_cast<int64_t>(streams.bytes));
+  if (own_heads < other_heads)
+    other_bytes = share_of(other_bytes, own_heads, other_heads);
   return {partition, std::min(keys, heads),
-          without_removed(count.key_bytes)
+          other_bytes + own_streams.bytes
             + (shares_elements ? at_least_zero(count.element_bytes) / 2
                                : without_removed(count.element_bytes)),
           count.tables.sizes(keys)};

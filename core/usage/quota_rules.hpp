@@ -30,6 +30,10 @@ private:
   table_limits max_rate_;
 };
 
+/// What the streams of one DynamoDB table may store, beside all quotas. A
+/// setting of 0 selects a tenth of the disk, whose size is 0 if it is unknown.
+uint64_t stream_budget_bytes(uint64_t setting_mb, uint64_t disk_bytes);
+
 struct rate_turn {
   uint64_t paid_until_ns = 0;
   /// The sender must pause for this long after its request.

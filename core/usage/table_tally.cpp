@@ -49,6 +49,15 @@ std::optional<uint32_t> part_of_table_key(std::string_view key) {
   return result;
 }
 
+/// Whether a table's key is that of a stream record or a shard's counter. These
+/// have no group, and release 0.4 has stored records without an offset.
+bool is_key_of_stream(std::string_view key) {
+  constexpr size_t short_record_bytes = 19;
+  constexpr size_t record_bytes = 28;
+  return key.size() >= short_record_bytes && key.size() <= record_bytes
+         && static_cast<uint8_t>(key.back()) >= 0x80;
+}
+
 /// The size that precedes the attributes of an item or index entry.
 int64_t item_size_in_head(std::string_view head) {
   std::string_view value;
@@ -93,16 +102,21 @@ void table_tally::write(byte_writer& out) const {
 }
 
 void table_tally::read_parts(byte_reader& in) {
-  for (auto& [id, x] : tables_)
+  for (auto& [id, x] : tables_) {
+    x.stream_heads = static_cast<int64_t>(in.varint());
+    x.stream_bytes = static_cast<int64_t>(in.varint());
     for (auto n = in.varint(); n > 0 && in.ok(); --n) {
       auto& sums = x.parts[static_cast<uint32_t>(in.varint())];
       sums = {static_cast<int64_t>(in.varint()),
               static_cast<int64_t>(in.varint())};
     }
+  }
 }
 
 void table_tally::write_parts(byte_writer& out) const {
   for (const auto& [id, x] : tables_) {
+    out.varint(static_cast<uint64_t>(x.stream_heads));
+    out.varint(static_cast<uint64_t>(x.stream_bytes));
     out.varint(x.parts.size());
     for (const auto& [part, sums] : x.parts)
       for (auto number : {int64_t{part}, sums.items, sums.bytes})
@@ -114,6 +128,8 @@ void table_tally::add_head(std::string_view key, std::string_view head,
                            int64_t bytes) {
   int64_t sign = bytes < 0 ? -1 : 1;
   if (auto table = table_id_after("{", key)) {
+    if (is_key_of_stream(key))
+      return add(*table, {sign, 0, bytes, 0, {}, {}, sign, bytes});
     auto part = part_of_table_key(key);
     add(*table, {sign, part == 0U ? sign : 0, bytes});
     if (part)
@@ -131,14 +147,14 @@ void table_tally::add_head(std::string_view key, std::string_view head,
 
 void table_tally::add_expiry(std::string_view key, int64_t bytes) {
   if (auto table = table_id_after("{", key))
-    add(*table, {0, 0, bytes});
+    add(*table, {0, 0, bytes, 0, {}, {}, 0, is_key_of_stream(key) ? bytes : 0});
 }
 
 void table_tally::add(uint32_t table, const entry& change) {
   auto i = tables_.try_emplace(table).first;
   auto& x = i->second;
   for (auto field :
-       {&entry::heads, &entry::items, &entry::bytes, &entry::name_rows})
+       {&entry::heads, &entry::items, &entry::bytes, &entry::name_rows, &entry::stream_heads, &entry::stream_bytes})
     x.*field = std::max<int64_t>(x.*field + change.*field, 0);
   if (change.name_rows > 0)
     x.name = change.name;
@@ -159,6 +175,27 @@ void table_tally::add_to_part(uint32_t table, uint32_t part, part_sums change) {
     parts.erase(part);
 }
 
+table_tally::stream_size table_tally::entry::own_streams(uint64_t own) const {
+  auto all = static_cast<uint64_t>(std::min(stream_heads, heads));
+  auto others = static_cast<uint64_t>(heads) - all;
+  if (own <= others)
+    return {};
+  return {own - others,
+          share_of(static_cast<uint64_t>(stream_bytes), own - others, all)};
+}
+
+table_tally::stream_size table_tally::size_of_streams(uint64_t keys) const {
+  stream_size result;
+  for (const auto& [id, x] : tables_) {
+    auto own = std::min(static_cast<uint64_t>(x.heads), keys);
+    keys -= own;
+    auto streams = x.own_streams(own);
+    result.heads += streams.heads;
+    result.bytes += streams.bytes;
+  }
+  return result;
+}
+
 std::vector<table_size> table_tally::sizes(uint64_t keys) const {
   std::vector<table_size> result;
   result.reserve(tables_.size());
@@ -166,11 +203,16 @@ std::vector<table_size> table_tally::sizes(uint64_t keys) const {
     auto heads = static_cast<uint64_t>(x.heads);
     auto own = std::min(heads, keys);
     keys -= own;
+    auto streams = x.own_streams(own);
+    own -= streams.heads;
+    heads -= x.own_streams(heads).heads;
     auto own_share = [own, heads](int64_t sum) {
-      return own == 0 ? 0 : share_of(static_cast<uint64_t>(sum), own, heads);
+      return own == 0 || sum < 0
+               ? 0
+               : share_of(static_cast<uint64_t>(sum), own, heads);
     };
     result.push_back({id, std::min(static_cast<uint64_t>(x.items), own),
-                      own_share(x.bytes), x.name});
+                      own_share(x.bytes - x.stream_bytes), x.name, {}, streams.bytes});
     for (const auto& [part, sums] : x.parts)
       result.back().parts.push_back(
         {part, own_share(sums.items), own_share(sums.bytes)});

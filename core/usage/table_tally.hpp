@@ -16,7 +16,7 @@ public:
   table_tally() = default;
   explicit table_tally(byte_reader& in);
   void write(byte_writer& out) const;
-  /// The sums for each index are stored apart from the rest, after it.
+  /// The sums for each index and for the streams are stored after the rest.
   void read_parts(byte_reader& in);
   void write_parts(byte_writer& out) const;
 
@@ -28,6 +28,13 @@ public:
   /// Of the first `keys` keys. The source of a split keeps its lowest keys, and
   /// the others await deletion.
   std::vector<table_size> sizes(uint64_t keys) const;
+
+  struct stream_size {
+    uint64_t heads = 0;
+    uint64_t bytes = 0;
+  };
+  /// Of the stream records and counters among the first `keys` keys.
+  stream_size size_of_streams(uint64_t keys) const;
 
 private:
   struct part_sums {
@@ -42,6 +49,12 @@ private:
     int64_t name_rows = 0;
     std::string name{};
     std::map<uint32_t, part_sums> parts{};
+    /// The part of `heads` and `bytes` that belongs to streams.
+    int64_t stream_heads = 0;
+    int64_t stream_bytes = 0;
+
+    /// If `own` of the table's keys count. Its streams sort after its items.
+    stream_size own_streams(uint64_t own) const;
   };
 
   void add(uint32_t table, const entry& change);

@@ -85,6 +85,7 @@ total_of_tables(const keyspace& ks,
       sum.id = x.id;
       sum.items += x.items;
       sum.bytes += x.bytes;
+      sum.stream_bytes += x.stream_bytes;
       for (const auto& part : x.parts)
         add_part_size(part, sum.parts);
       // The source of a split may still have an outdated copy of the catalog.
@@ -117,6 +118,15 @@ room_claim claim_of_partition(uint32_t id, uint64_t stored_bytes,
   return result;
 }
 
+/// Only an ordered keyspace has tables, although any can have such keys.
+uint64_t stream_bytes_of(const keyspace& ks, const partition_size& x) {
+  uint64_t result = 0;
+  if (ks.layout.is_ordered && x.tables)
+    for (const auto& table : *x.tables)
+      result += table.stream_bytes;
+  return std::min(result, x.bytes);
+}
+
 data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
   std::unordered_map<uint32_t, replica_sizes> replicas;
   for (const auto* count : counts)
@@ -133,7 +143,9 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
     if (median == nullptr)
       continue;
     result.keys += median->keys;
-    result.bytes += median->bytes;
+    auto stream_bytes = stream_bytes_of(ks, *median);
+    result.bytes += median->bytes - stream_bytes;
+    result.stream_bytes += stream_bytes;
     if (ks.evicts())
       result.claims[range.id]
         = claim_of_partition(range.id, median->bytes, counts, result.layout);
@@ -149,6 +161,7 @@ void sum_rates(const std::vector<const Usage*>& members, uint32_t max_rate,
   for (const auto* x : members) {
     total.rate += x->rate;
     total.is_throttled = total.is_throttled || x->is_throttled;
+    total.is_stream_trimmed = total.is_stream_trimmed || x->is_stream_trimmed;
     demands.push_back(x->is_throttled ? UINT64_MAX : x->rate);
   }
   total.member_millirate = static_cast<uint64_t>(

@@ -29,13 +29,24 @@ bool table_gate::admit(const table_record& table) {
   return true;
 }
 
-uint64_t table_gate::reached_quota_bytes(const table_record& table) {
+bool table_gate::is_full(const table_record& table) {
   const auto& [meter, quota] = find(table);
-  return meter->is_full(quota) ? uint64_t{quota.max_mb} << 20 : 0;
+  return meter->is_full(quota);
 }
 
 void table_gate::count_size_rejection(const table_record& table) {
   ++find(table).meter->size_rejections;
+}
+
+uint64_t table_gate::stream_budget_bytes() const {
+  return core::stream_budget_bytes(node_.cluster.meters.stream_budget_mb,
+                                   disk_bytes_);
+}
+
+void table_gate::report_trim(uint32_t table) {
+  auto& meter = node_.cluster.meters.of(keyspace_);
+  meter.trim_alert_ms = core::stream_trim_alert_ms;
+  meter.of_table(table)->trim_alert_ms = core::stream_trim_alert_ms;
 }
 
 } // namespace covey::runtime

@@ -1,4 +1,5 @@
-// Counts one worker's requests for each DynamoDB table, and applies its quotas.
+// Counts one worker's requests for each DynamoDB table, and applies its quotas
+// and the budget of its streams.
 
 #pragma once
 
@@ -15,12 +16,16 @@ class table_gate final : public core::dynamodb::table_quotas {
 public:
   using table_record = core::dynamodb::table_record;
 
-  table_gate(port_host& host, const node_context& node, uint32_t keyspace)
-    : host_(host), node_(node), keyspace_(keyspace) {}
+  /// `disk_bytes` is the size of the data directory's file system, or 0.
+  table_gate(port_host& host, const node_context& node, uint32_t keyspace,
+             uint64_t disk_bytes)
+    : host_(host), node_(node), keyspace_(keyspace), disk_bytes_(disk_bytes) {}
 
   bool admit(const table_record& table) override;
-  uint64_t reached_quota_bytes(const table_record& table) override;
+  bool is_full(const table_record& table) override;
   void count_size_rejection(const table_record& table) override;
+  uint64_t stream_budget_bytes() const override;
+  void report_trim(uint32_t table) override;
 
   /// Releases the meters, so that those of deleted tables can be dropped.
   void tick() {
@@ -38,6 +43,7 @@ private:
   port_host& host_;
   const node_context& node_;
   uint32_t keyspace_;
+  uint64_t disk_bytes_;
   core::table_quota_list quotas_;
   core::epoch_id quotas_epoch_;
   /// By ID, so that most requests take no lock.

@@ -175,13 +175,6 @@ void warn_of_quota(const keyspace& from, const keyspace& to,
           || to.quota.max_mb < from.quota.max_mb))
     out.push_back("keys are deleted to keep it within "
                   + std::to_string(to.quota.max_mb) + " MB");
-  if (to.layout.is_ordered && to.quota.max_mb != 0
-      && (from.quota.max_mb == 0 || to.quota.max_mb < from.quota.max_mb))
-    out.emplace_back("if it has DynamoDB tables, their streams lose unread "
-                     "records whenever the size quota is reached");
-  if (!to.table_max_mb.empty() && to.table_max_mb != from.table_max_mb)
-    out.emplace_back("the stream of a table loses unread records whenever the "
-                     "table reaches its size quota");
 }
 
 void warn_of_feed(const keyspace& before, const keyspace& after,

@@ -26,7 +26,7 @@ bool request_quotas::lacks_room(const table_record& table,
   return tables_ != nullptr
          && (write.what == item_write::kind::put
              || write.what == item_write::kind::update)
-         && tables_->reached_quota_bytes(table) != 0;
+         && tables_->is_full(table);
 }
 
 request_failure request_quotas::reject_for_size(const table_record& table) {

@@ -7,6 +7,8 @@ namespace {
 /// The pause grows with the shards, which bounds the cost of idle streams.
 constexpr uint64_t min_trim_pause_ms = 2000;
 constexpr uint64_t trim_pause_ms_per_shard = 20;
+/// Otherwise deleting tables would not free a full disk for 24 hours.
+constexpr uint64_t deleted_table_budget_divisor = 100;
 
 } // namespace
 
@@ -42,7 +44,6 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
     }
     if (!next.empty())
       return list_tables(std::string{next}, shards);
-    shards_ = shards;
     run_later(shards);
   };
   auto on_failure = [this, shards](const request_failure&) {
@@ -87,23 +88,31 @@ failure_handler stream_trimmer::end_pass_on_failure(uint32_t table,
   };
 }
 
+uint64_t stream_trimmer::budget_of(const table_record& table) const {
+  if (quotas_ == nullptr)
+    return UINT64_MAX;
+  auto budget = quotas_->stream_budget_bytes();
+  return lacks_room_ && table.schema.is_deleted
+           ? budget / deleted_table_budget_divisor
+           : budget;
+}
+
+std::string stream_trimmer::current_counter(uint32_t table) const {
+  const auto& stream = passes_.at(table).streams.back();
+  return counter_key({table, stream.schema.part, stream.shard});
+}
+
 void stream_trimmer::load_table(uint32_t table, const turn_end& end_turn) {
   auto on_loaded = [this, table, end_turn](const table_ptr& record) {
     auto& pass = passes_.at(table);
     if (record) {
       pass.limits = limits_of_(*record);
-      auto quota
-        = quotas_ != nullptr ? quotas_->reached_quota_bytes(*record) : 0;
-      pass.is_full = quota != 0;
-      if (const auto& open = record->schema.stream; open && pass.is_full)
-        pass.limits.max_bytes
-          = std::min(pass.limits.max_bytes, quota / 2 / open->shards);
+      pass.room_bytes = budget_of(*record);
       for (const auto& stream : record->streams)
-        for (uint32_t i = 0; i < stream.schema.shards; ++i)
-          pass.shards.emplace_back(counter_key({table, stream.schema.part, i}),
-                                   stream.closed_ms != 0);
+        if (stream.schema.shards != 0)
+          pass.streams.push_back({stream.schema});
     }
-    if (pass.shards.empty())
+    if (pass.streams.empty())
       passes_.erase(table);
     else
       queue(table, &stream_trimmer::measure_shard);
@@ -118,32 +127,21 @@ void stream_trimmer::measure_shard(uint32_t table, const turn_end& end_turn) {
       return advance(table, {}, end_turn);
     auto end_offset = reply.varint();
     auto& pass = passes_.at(table);
-    const auto& [counter, is_closed] = pass.shards.back();
-    auto max_bytes = shard_limit(pass, is_closed);
+    auto& stream = pass.streams.back();
+    auto max_bytes
+      = std::min(pass.limits.max_bytes, pass.room_bytes / stream.schema.shards);
+    stream.kept_bytes += std::min(end_offset, max_bytes);
     pass.min_offset = end_offset >= max_bytes ? end_offset - max_bytes + 1 : 0;
-    advance(table, stream_record_key(counter, 0), end_turn);
+    advance(table, stream_record_key(current_counter(table), 0), end_turn);
   };
-  send_call(
-    data_,
-    begin_call(call_kind::read_counter, passes_.at(table).shards.back().first),
-    false, with_reply(on_reply, end_pass_on_failure(table, end_turn)));
-}
-
-uint64_t stream_trimmer::shard_limit(const table_pass& pass,
-                                     bool is_closed) const {
-  if ((lacks_room_ || pass.is_full) && is_closed)
-    return 0;
-  auto quota = data_.quota_bytes();
-  if (!lacks_room_ || quota == 0 || shards_ == 0)
-    return pass.limits.max_bytes;
-  // Each delete adds a record, so deleting items would never free the quota.
-  return std::min(pass.limits.max_bytes, quota / 2 / shards_);
+  send_call(data_, begin_call(call_kind::read_counter, current_counter(table)),
+            false, with_reply(on_reply, end_pass_on_failure(table, end_turn)));
 }
 
 void stream_trimmer::trim_slice(uint32_t table, const turn_end& end_turn) {
   const auto& pass = passes_.at(table);
   auto call = begin_call(call_kind::find_stale_records, pass.cursor);
-  arguments_of(call).bytes(pass.shards.back().first);
+  arguments_of(call).bytes(current_counter(table));
   arguments_of(call).varint(pass.min_offset);
   // Expiry enforces the longest retention, and distrusts a skewed clock.
   arguments_of(call).varint(pass.limits.retention_ms < stream_retention_ms
@@ -156,6 +154,9 @@ void stream_trimmer::trim_slice(uint32_t table, const turn_end& end_turn) {
     std::string next{found.bytes()};
     if (count == 0)
       return advance(table, std::move(next), end_turn);
+    // The purge may be applied although it fails.
+    if (quotas_ != nullptr)
+      quotas_->report_trim(table);
     auto purge = begin_call(call_kind::purge, passes_.at(table).cursor);
     arguments_of(purge).bytes(end);
     auto on_purged = [this, table, end_turn, count, next](byte_reader reply) {
@@ -174,9 +175,12 @@ void stream_trimmer::advance(uint32_t table, std::string cursor,
                              const turn_end& end_turn) {
   auto& pass = passes_.at(table);
   pass.cursor = std::move(cursor);
-  if (pass.cursor.empty())
-    pass.shards.pop_back();
-  if (pass.shards.empty())
+  if (auto& stream = pass.streams.back();
+      pass.cursor.empty() && ++stream.shard >= stream.schema.shards) {
+    pass.room_bytes -= stream.kept_bytes;
+    pass.streams.pop_back();
+  }
+  if (pass.streams.empty())
     passes_.erase(table);
   else
     queue(table, pass.cursor.empty() ? &stream_trimmer::measure_shard

@@ -1,4 +1,4 @@
-// Keeps the streams of tables within their size limit and retention.
+// Keeps the streams of tables within their budget, size limit and retention.
 
 #pragma once
 
@@ -9,13 +9,14 @@
 namespace covey::core::dynamodb {
 
 /// Deletes only the oldest records of a shard, so a reader meets no gap, and
-/// several nodes may trim at once.
+/// several nodes may trim at once. What a table's streams keep depends on no
+/// quota and no other table, for as long as the table exists.
 class stream_trimmer {
 public:
   /// It may throw an `api_error`.
   using limits_reader = stream_limits (*)(const table_record&);
 
-  /// `quotas` may be null.
+  /// If `quotas` is null, streams have no budget.
   stream_trimmer(store& data, catalog& tables, limits_reader limits_of,
                  table_quotas* quotas)
     : data_(data), tables_(tables), limits_of_(limits_of), quotas_(quotas) {}
@@ -24,8 +25,7 @@ public:
   void run();
   /// Trims the table's streams in the background, unless that is in progress.
   void trim(uint32_t table);
-  /// While it is set, closed streams lose all their records, and open streams
-  /// share half of the size quota, if there is one.
+  /// While a disk is full, deleted tables have a hundredth of the budget.
   void set_lacks_room(bool x) {
     lacks_room_ = x;
   }
@@ -42,19 +42,26 @@ public:
 private:
   using turn_end = work_queue::turn_end;
 
+  struct stream_pass {
+    stream_schema schema;
+    /// The shards before this one are finished.
+    uint32_t shard = 0;
+    /// An upper bound on what those still store.
+    uint64_t kept_bytes = 0;
+  };
+
   struct table_pass {
     uint64_t started_ms = 0;
     stream_limits limits{};
-    /// The counters of the remaining shards, and whether each is closed. The
-    /// last one is being trimmed.
-    std::vector<std::pair<std::string, bool>> shards{};
+    /// What the newer streams have left of the table's budget.
+    uint64_t room_bytes = 0;
+    /// The remaining streams, the oldest first. The last one is being trimmed.
+    std::vector<stream_pass> streams{};
     std::string cursor{};
     /// Records that end before it are deleted.
     uint64_t min_offset = 0;
     /// The next `run` or `trim` starts the pass again.
     bool has_failed = false;
-    /// The table is at its own quota, which acts like `set_lacks_room`.
-    bool is_full = false;
   };
 
   using step = void (stream_trimmer::*)(uint32_t table, const turn_end&);
@@ -62,10 +69,12 @@ private:
   void list_tables(std::string key, uint64_t shards);
   void run_later(uint64_t shards);
   void queue(uint32_t table, step next);
+  uint64_t budget_of(const table_record& table) const;
+  /// Of the shard that is being trimmed.
+  std::string current_counter(uint32_t table) const;
   // The steps of a pass.
   void load_table(uint32_t table, const turn_end& end_turn);
   void measure_shard(uint32_t table, const turn_end& end_turn);
-  uint64_t shard_limit(const table_pass& pass, bool is_closed) const;
   void trim_slice(uint32_t table, const turn_end& end_turn);
   /// Continues at `cursor`, or if that is empty with the next shard.
   void advance(uint32_t table, std::string cursor, const turn_end& end_turn);
@@ -76,8 +85,6 @@ private:
   limits_reader limits_of_;
   table_quotas* quotas_;
   bool lacks_room_ = false;
-  /// Of all streams, at the last listing.
-  uint64_t shards_ = 0;
   std::map<uint32_t, table_pass> passes_;
   work_queue steps_;
   uint64_t trimmed_records_ = 0;

@@ -64,8 +64,8 @@ void forget_schema(leader_call& call) {
 }
 
 /// Replies with the kind (u8) and a key (bytes) of each queue with due work. On
-/// request it is an `extended_reply`, which first says whether the partition
-/// lacks room (u8), and has after each key how long the work has been due
+/// request it is an `extended_reply`, which first says whether a disk is
+/// full (u8), and has after each key how long the work has been due
 /// (varint).
 void poll(leader_call& call) {
   using kind = work_mark::kind;
@@ -79,7 +79,7 @@ void poll(leader_call& call) {
   };
   if (is_extended) {
     out.u8(extended_reply);
-    out.u8(call.db.context().refuses_values() ? 1 : 0);
+    out.u8(call.db.context().disk_full ? 1 : 0);
     for (auto table : call.notes.grown_streams)
       add(kind::grown_stream, record_key(table), call.now_ms());
   }
