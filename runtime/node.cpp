@@ -229,8 +229,10 @@ void node::impl::attach_live_settings(wiring_options& options) {
   for (const auto& port : basic_ports)
     ports[port->protocol] = port;
   auto pass_on = [options, ports, redis = std::weak_ptr{redis_settings},
-                  log = context->log](const node_config& now) {
+                  log = context->log,
+                  meters = &context->cluster.meters](const node_config& now) {
     store_live_values(now, options);
+    meters->stream_budget_mb = now.dynamodb.stream_budget_mb;
     auto to_port = [&ports](const char* protocol, const auto& section) {
       if (auto i = ports.find(protocol); i != ports.end())
         if (auto port = i->second.lock())
@@ -245,6 +247,7 @@ void node::impl::attach_live_settings(wiring_options& options) {
     spdlog::set_level(level);
     log->set_level(level);
   };
+  context->cluster.meters.stream_budget_mb = config.dynamodb.stream_budget_mb;
   auto settings = std::make_shared<live_settings>(config, std::move(pass_on));
   settings->adopt(first_epoch->settings);
   context->hooks.on_settings = [settings](const core::cluster_settings& x) {

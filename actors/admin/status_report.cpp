@@ -125,6 +125,8 @@ void report_usage(const core::keyspace_usage& total, const usage_meter& meter,
   usage.set_bytes(total.data.bytes);
   usage.set_requests_per_second(total.rate);
   usage.set_throttled(total.is_throttled);
+  usage.set_stream_bytes(total.data.stream_bytes);
+  usage.set_stream_trimmed(total.is_stream_trimmed);
   usage.set_complete(total.data.is_complete);
   usage.set_estimated(total.data.is_estimate);
   usage.set_over_quota(meter.is_full(quota));
@@ -144,9 +146,10 @@ void report_tables(const core::keyspace& ks, const core::keyspace_usage& total,
     row.mutable_quota()->set_max_rate(quota.max_rate);
     auto i = total.table_rates.find(x.id);
     auto rate = i != total.table_rates.end() ? i->second : core::table_rate{};
-    core::data_count size{x.items, x.bytes, 0, total.data.is_complete};
-    report_usage({total.keyspace, size, rate.rate, rate.is_throttled},
-                 *meter.of_table(x.id), quota, *row.mutable_usage());
+    core::keyspace_usage own{total.keyspace, {x.items, x.bytes, 0, total.data.is_complete}, rate.rate, rate.is_throttled};
+    own.data.stream_bytes = x.stream_bytes;
+    own.is_stream_trimmed = rate.is_stream_trimmed;
+    report_usage(own, *meter.of_table(x.id), quota, *row.mutable_usage());
   }
 }
 

@@ -85,7 +85,6 @@ public:
     return features_.has(wanted);
   }
   uint64_t recovery_era() const override;
-  uint64_t quota_bytes() const override;
   core::dynamodb::keyspace_regions regions() const override {
     return {host_.view().epoch(), name_};
   }

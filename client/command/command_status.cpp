@@ -14,6 +14,7 @@
 #include "covey/client/common/unused_databases.hpp"
 #include "covey/core/cluster/gossip/member_condition.hpp"
 #include "covey/messages/status/trigger_reports.hpp"
+#include "covey/messages/status/trimmed_streams.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
@@ -98,6 +99,13 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     if (x.name() == "backup.failing" && value != 0)
       result.push_back("the archiver or standby reports an error" + advice);
   }
+  if (auto tables = tables_with_trimmed_streams(s); !tables.empty())
+    result.push_back(
+      "stream records were trimmed before 24 hours in " + tables.front()
+      + (tables.size() > 1
+           ? " and " + std::to_string(tables.size() - 1) + " more"
+           : "")
+      + "; raise dynamodb.stream-budget-mb, or the limit in the table's tags");
   for (const auto& x : s.triggers())
     if (auto trouble = trigger_trouble(x); !trouble.empty())
       result.push_back("the " + trouble + "; see the log of 'covey trigger'");
@@ -181,7 +189,7 @@ std::string take_quiet_tables(wire::StatusReply& s) {
     return {};
   auto rank = [](const wire::TableStatus* table) {
     const auto& x = table->usage();
-    return std::tuple{x.over_quota() || x.throttled(), x.requests_per_second(),
+    return std::tuple{x.over_quota() || x.throttled() || x.stream_trimmed(), x.requests_per_second(),
                       x.bytes()};
   };
   std::stable_sort(all.pointer_begin(), all.pointer_end(),

@@ -71,7 +71,9 @@ nlohmann::ordered_json usage_json(const Status& k) {
           {"complete", x.complete()},
           {"estimated", x.estimated()},
           {"over_quota", x.over_quota()},
-          {"throttled", x.throttled()}};
+          {"throttled", x.throttled()},
+{"stream_bytes", x.stream_bytes()},
+{"stream_trimmed", x.stream_trimmed()}};
 }
 
 nlohmann::ordered_json tables_json(const wire::StatusReply& status,

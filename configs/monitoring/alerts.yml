@@ -420,6 +420,20 @@ groups:
           runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
 
       # The nodes compute the lag, so it also grows while every copy of the trigger is dead.
+      # A deleted table has no metrics of its own.
+      - alert: CoveyStreamTrimmed
+        expr: >-
+          max by (cluster, keyspace, table) (
+            (covey_table_stream_trimmed > 0 or on (job, instance, keyspace) covey_keyspace_stream_trimmed > 0)
+            * on (job, instance) group_left (cluster) covey_node_info)
+        labels: {severity: ticket}
+        annotations:
+          summary: "The stream of {{ or $labels.table \"a deleted table\" }} in {{ $labels.keyspace }} has lost records before 24 hours"
+          action: >-
+            A reader that is behind gets TrimmedDataAccessException. Raise dynamodb.stream-budget-mb with 'covey settings',
+            or the table's tags covey:stream-mb and covey:stream-retention-s.
+          runbook: docs/how-to/dynamodb.md#size-a-stream
+
       - alert: CoveyTriggerBehind
         expr: >-
           max by (cluster, keyspace, table, trigger) (

@@ -6,6 +6,7 @@
 #include "covey/messages/status/data_centres.hpp"
 #include "covey/messages/status/partition_geography.hpp"
 #include "covey/messages/status/trigger_reports.hpp"
+#include "covey/messages/status/trimmed_streams.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 #include "covey/runtime/http/idle_databases.hpp"
 
@@ -443,6 +444,13 @@ void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
        "Requests are rejected. Slow the clients down, or raise the quota with "
        "`covey keyspace alter NAME --table-max-rate LIST`.",
        "dynamodb.md#limit-a-table"});
+  if (auto trimmed = tables_with_trimmed_streams(status); !trimmed.empty())
+    out.findings.push_back(
+      {severity::warning,
+       "Streams trimmed before 24 hours: " + list_of_names(trimmed),
+       "A reader that is behind loses records. Raise "
+       "`dynamodb.stream-budget-mb`, or the limit in the table's tags.",
+       "dynamodb.md#size-a-stream"});
 }
 
 void find_in_triggers(const wire::StatusReply& status, cluster_health& out) {

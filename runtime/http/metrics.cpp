@@ -54,6 +54,11 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_bytes", "gauge", "keyspace", "Its size quota, or 0."},
   {"keyspace_quota_requests_per_second", "gauge", "keyspace",
    "Its rate quota, or 0."},
+  {"keyspace_stream_bytes", "gauge", "keyspace",
+   "Size of the streams of its DynamoDB tables, including deleted tables. It is "
+   "outside `keyspace_bytes` and the quota."},
+  {"keyspace_stream_trimmed", "gauge", "keyspace",
+   "1 if one of those has lost records before 24 hours within the last hour."},
   {"keyspace_evicts", "gauge", "keyspace",
    "1 if it evicts keys at its size quota."},
   {"keyspace_quota_rejections_total", "counter", "keyspace,quota",
@@ -61,7 +66,10 @@ constexpr metric_family derived_metrics[] = {
    "quota."},
   {"table_keys", "gauge", "keyspace,table", "Items of a DynamoDB table."},
   {"table_bytes", "gauge", "keyspace,table",
-   "Its size, with indexes and streams."},
+   "Its size, with indexes and without streams."},
+  {"table_stream_bytes", "gauge", "keyspace,table", "Size of its streams."},
+  {"table_stream_trimmed", "gauge", "keyspace,table",
+   "1 if a stream has lost records before 24 hours within the last hour."},
   {"table_requests_per_second", "gauge", "keyspace,table",
    "As for a keyspace."},
   {"table_quota_bytes", "gauge", "keyspace,table", "Its size quota, or 0."},
@@ -256,6 +264,8 @@ void add_usage(const std::string& prefix, const std::string& labels,
     add("keys", x.usage().keys());
     add("bytes", x.usage().bytes());
   }
+  add("stream_bytes", x.usage().stream_bytes());
+  add("stream_trimmed", x.usage().stream_trimmed() ? 1 : 0);
   add("requests_per_second", x.usage().requests_per_second());
   add("quota_bytes", uint64_t{x.quota().max_mb()} << 20);
   add("quota_requests_per_second", x.quota().max_rate());

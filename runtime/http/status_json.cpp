@@ -104,7 +104,9 @@ json usage_json(const wire::KeyspaceStatus::Usage& x) {
           {"requests_per_second", x.requests_per_second()},
           {"complete", x.complete()},
           {"over_quota", x.over_quota()},
-          {"throttled", x.throttled()}};
+          {"throttled", x.throttled()},
+{"stream_bytes", x.stream_bytes()},
+{"stream_trimmed", x.stream_trimmed()}};
 }
 
 json tables_json(const wire::StatusReply& status, const std::string& keyspace) {

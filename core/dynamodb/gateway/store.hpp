@@ -91,8 +91,6 @@ public:
   virtual bool may_use(feature wanted) const = 0;
   /// Rises whenever an operator accepts that the keyspace has lost data.
   virtual uint64_t recovery_era() const = 0;
-  /// The keyspace's size quota; 0 if it has none.
-  virtual uint64_t quota_bytes() const = 0;
   virtual keyspace_regions regions() const = 0;
   /// Whether a member of the cluster is in this data centre.
   virtual bool has_data_centre(const std::string& name) const = 0;

@@ -76,9 +76,6 @@ public:
   uint64_t recovery_era() const override {
     return era_of_recovery;
   }
-  uint64_t quota_bytes() const override {
-    return size_quota;
-  }
   dynamodb::keyspace_regions regions() const override {
     return {cluster ? *cluster : keys.now, "default"};
   }
@@ -144,7 +141,6 @@ public:
   std::function<fault(const calls&)> inject;
   bool has_old_member = false;
   std::optional<covey::core::feature> missing_feature;
-  uint64_t size_quota = 0;
   uint64_t era_of_recovery = 0;
   uint32_t round_trip_ms = 0;
   /// Set: the keyspace has one partition, and allows stale reads of this copy.

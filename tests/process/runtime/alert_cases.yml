@@ -88,6 +88,22 @@ tests:
         exp_samples: [{labels: '{alertname="CoveyBackupOverdue",cluster="a"}', value: 1}]
       - {expr: *firing, eval_time: 28h}
 
+  - name: the stream of a table is trimmed, and later that of a deleted table
+    interval: 1m
+    input_series:
+      - {series: 'covey_node_info{instance="n1",cluster="c"}', values: 1x40}
+      - {series: 'covey_table_stream_trimmed{instance="n1",keyspace="k",table="T"}', values: 0x9 1x9 0x20}
+      - {series: 'covey_keyspace_stream_trimmed{instance="n1",keyspace="k"}', values: 0x9 1x19 0x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - expr: count by (table) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{table="T"}', value: 1}]
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="CoveyStreamTrimmed",cluster="c",keyspace="k"}', value: 1}]
+      - {expr: *firing, eval_time: 35m}
+
   - name: a trigger is behind, fails, and sets a record aside
     interval: 1m
     input_series:

@@ -32,7 +32,8 @@ struct number_tag {
 
 constexpr int64_t max_retention_s = stream_retention_ms / 1000;
 constexpr number_tag shards_tag{"covey:stream-shards", max_stream_shards, 1};
-constexpr number_tag size_tag{"covey:stream-mb", 1 << 20, 1024};
+/// By default, only the budget of the table's streams limits a shard.
+constexpr number_tag size_tag{"covey:stream-mb", 1 << 20, 1 << 20};
 constexpr number_tag retention_tag{"covey:stream-retention-s", max_retention_s,
                                    max_retention_s};
 
