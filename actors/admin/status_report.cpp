@@ -146,7 +146,10 @@ void report_tables(const core::keyspace& ks, const core::keyspace_usage& total,
     row.mutable_quota()->set_max_rate(quota.max_rate);
     auto i = total.table_rates.find(x.id);
     auto rate = i != total.table_rates.end() ? i->second : core::table_rate{};
-    core::keyspace_usage own{total.keyspace, {x.items, x.bytes, 0, total.data.is_complete}, rate.rate, rate.is_throttled};
+    core::keyspace_usage own{total.keyspace,
+                             {x.items, x.bytes, 0, total.data.is_complete},
+                             rate.rate,
+                             rate.is_throttled};
     own.data.stream_bytes = x.stream_bytes;
     own.is_stream_trimmed = rate.is_stream_trimmed;
     report_usage(own, *meter.of_table(x.id), quota, *row.mutable_usage());

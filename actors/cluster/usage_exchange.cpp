@@ -38,7 +38,8 @@ void measure_tables(keyspace_meter& meter, uint64_t elapsed_ms,
   for (auto i = tables->begin(); i != tables->end();) {
     auto& [id, x] = *i;
     auto rate = measure_rate(*x, elapsed_ms);
-    auto is_busy = rate.rate != 0 || rate.is_throttled || rate.is_stream_trimmed;
+    auto is_busy
+      = rate.rate != 0 || rate.is_throttled || rate.is_stream_trimmed;
     if (is_busy)
       out.table_rates[id] = rate;
     auto is_listed = listed.count(id) != 0;

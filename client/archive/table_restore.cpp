@@ -1,7 +1,7 @@
 // covey restore --table: one DynamoDB table, beside the live ones.
 
 #include "covey/client/archive/archive_commands.hpp"
-#include "covey/client/archive/backup_choice.hpp"
+#include "covey/client/archive/chosen_table.hpp"
 #include "covey/client/archive/live_tables.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/common/interrupt.hpp"
@@ -19,30 +19,6 @@ namespace {
 
 [[noreturn]] void refuse_table(const std::string& why) {
   throw backup_error{why, backup_error::kind::usage};
-}
-
-/// Sets the keyspace and the ID of `from`.
-ddb::table_record find_source_table(const restore_arguments& opts,
-                                    saved_table& from) {
-  std::vector<std::pair<std::string, ddb::table_record>> found;
-  for (const auto& ks : from.chain.back().keyspaces) {
-    from.keyspace = ks.settings.name();
-    if (ks.settings.ordered()
-        && (!opts.keyspace_given || from.keyspace == opts.request.keyspace))
-      for (auto& table : from.all_tables())
-        if (table.name == opts.table)
-          found.emplace_back(from.keyspace, std::move(table));
-  }
-  if (found.empty())
-    refuse_table(
-      "backup " + from.chain.back().id + " has no table " + opts.table
-      + "; if the table was deleted, give an earlier time with --at");
-  if (found.size() > 1)
-    refuse_table("several keyspaces have a table " + opts.table
-                 + "; select one with --keyspace");
-  from.keyspace = found.front().first;
-  from.id = found.front().second.schema.id;
-  return found.front().second;
 }
 
 void warn_of_table_settings(const ddb::table_record& source) {
@@ -86,17 +62,9 @@ int run_table_restore(const restore_arguments& opts, client& kv) {
     refuse_table(
       "a table's name has 3 to 255 characters from A-Z a-z 0-9 . _ -");
   backup_location location{opts.location};
-  auto chosen = choose_backup(location, opts, opts.choice,
-                              &wire::KeyspaceStatus::ordered);
-  saved_table from{location.store(), chosen.chain, {}};
-  auto source = find_source_table(opts, from);
-  const auto& newest = chosen.chain.back();
-  auto time_ms
-    = chosen.times
-        .try_emplace(from.keyspace,
-                     std::max(newest.time_ms, start_of_backup(newest.id)))
-        .first->second;
-  from.time_ms = time_ms;
+  auto [from, source] = choose_table(location, opts, opts.choice, opts.table);
+  const auto& newest = from.chain.back();
+  auto time_ms = from.time_ms;
   auto status = checked_reply(kv.describe(opts.request));
   auto for_keyspace = opts;
   for_keyspace.as.clear();

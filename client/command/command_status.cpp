@@ -189,8 +189,8 @@ std::string take_quiet_tables(wire::StatusReply& s) {
     return {};
   auto rank = [](const wire::TableStatus* table) {
     const auto& x = table->usage();
-    return std::tuple{x.over_quota() || x.throttled() || x.stream_trimmed(), x.requests_per_second(),
-                      x.bytes()};
+    return std::tuple{x.over_quota() || x.throttled() || x.stream_trimmed(),
+                      x.requests_per_second(), x.bytes()};
   };
   std::stable_sort(all.pointer_begin(), all.pointer_end(),
                    [&rank](const auto* x, const auto* y) {

@@ -72,6 +72,10 @@ CLI::Option* add_endpoint_options(CLI::App& command, const std::string& name,
 void add_copy_table(CLI::App& app, table_copy_arguments& out);
 void add_trigger(CLI::App& app, trigger_arguments& out);
 
+/// The options of export for a DynamoDB table. After its other options, which
+/// they exclude.
+void add_table_export_options(CLI::App& command, table_export_arguments& out);
+
 void add_user_command(CLI::App& app, options& out);
 
 /// certs, describe and apply.
@@ -86,6 +90,10 @@ void add_moves(CLI::App& app, options& out);
 
 /// backup, restore and verify.
 void add_backups(CLI::App& app, options& out);
+
+/// --backup, which it returns, and the options that select and open a backup.
+CLI::Option* add_backup_source(CLI::App& command, location_arguments& location,
+                               choice_arguments& choice);
 
 void add_changes(CLI::App& app, options& out);
 

@@ -371,9 +371,16 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_import(app, out.import, raw);
   add_copy_table(app, out.table_copy);
   add_trigger(app, out.trigger);
-  auto& dump
-    = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
-                  "Example:\n  covey --keyspace users export > users.jsonl");
+  auto& dump = add_command(
+    app, "export", "Export the keyspace as JSON Lines, or a DynamoDB table",
+    R"(Writes the keyspace to stdout. With --table, it writes a full export in the
+format DynamoDB JSON to DIR, for AWS's ImportTable or 'covey import --table'.
+Exit codes with --table: 0 the export is complete, 3 it has failed or was
+interrupted, 5 the endpoint refuses it.
+Examples:
+  covey --keyspace users export > users.jsonl
+  covey export --table Orders out/ --endpoint-url http://127.0.0.1:8000
+  covey export --table Orders out/ --backup s3://backups/prod --at 10m)");
   add_prefix(dump, out);
   add_range_and_limit(dump, out);
   dump
@@ -382,6 +389,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
                 "the command to resume an interrupted export")
     ->excludes("--prefix", "--from", "--to", "--reverse", "--limit")
     ->option_text("FILE");
+  add_table_export_options(dump, out.table_export);
   auto& keys = add_command(
     app, "keys", "List the keys in the keyspace",
     "Prints one key per line, unsorted unless the keyspace is ordered. --from, "
@@ -515,10 +523,10 @@ void check(options& out, const raw_options& raw) {
       "--secrets-key-file",
       "applies to the whole cluster; omit --keyspace and --as");
   check_table_import(out.import.table_import, out.tls);
-  check_cluster_options(out, raw.cluster,
-                        !out.import.table_import.key.id.empty()
-                          || out.command == "copy-table"
-                          || out.command == "trigger");
+  check_cluster_options(
+    out, raw.cluster,
+    !out.import.table_import.key.id.empty() || !out.table_export.table.empty()
+      || out.command == "copy-table" || out.command == "trigger");
   if (raw.ttl_s != 0)
     out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
   if (raw.strict)
@@ -556,7 +564,7 @@ void share_common_arguments(options& out) {
   const common_arguments& given = out;
   for (auto* part : std::initializer_list<common_arguments*>{
          &out.backup, &out.restore, &out.verify, &out.import, &out.table_copy,
-         &out.trigger})
+         &out.table_export, &out.trigger})
     *part = given;
 }
 

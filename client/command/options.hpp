@@ -5,6 +5,7 @@
 #include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/common/common_arguments.hpp"
 #include "covey/client/dynamodb/table_copy_arguments.hpp"
+#include "covey/client/dynamodb/table_export_arguments.hpp"
 #include "covey/client/import/import_arguments.hpp"
 #include "covey/client/trigger/trigger_arguments.hpp"
 #include "covey/core/base/build.hpp"
@@ -147,6 +148,7 @@ struct options : common_arguments {
   verify_arguments verify;
   import_arguments import;
   table_copy_arguments table_copy;
+  table_export_arguments table_export;
   trigger_arguments trigger;
 };
 

@@ -29,11 +29,8 @@ void add_key_file(CLI::App& cmd, const char* name, const char* help,
     ->option_text("FILE");
 }
 
-void add_location(CLI::App& cmd, location_arguments& out) {
-  cmd
-    .add_option("DIR", out.directory, "Backup directory, or s3://BUCKET/PREFIX")
-    ->required()
-    ->option_text(" ");
+/// How to reach and decrypt the location.
+void add_location_access(CLI::App& cmd, location_arguments& out) {
   auto& s3 = out.s3;
   cmd
     .add_option("--s3-endpoint", s3.endpoint,
@@ -61,6 +58,25 @@ void add_location(CLI::App& cmd, location_arguments& out) {
   add_key_file(cmd, "--encryption-key-file",
                "The backups are encrypted with the first line of FILE",
                out.encryption_key);
+}
+
+void add_location(CLI::App& cmd, location_arguments& out) {
+  cmd
+    .add_option("DIR", out.directory, "Backup directory, or s3://BUCKET/PREFIX")
+    ->required()
+    ->option_text(" ");
+  add_location_access(cmd, out);
+}
+
+void add_at(CLI::App& cmd, choice_arguments& out) {
+  cmd
+    .add_option("--at", out.at,
+                "A backup's ID, a time such as 2027-01-05T14:03:00Z, an age "
+                "such as 10m, or point:NUMBER")
+    ->each([&out](const std::string&) {
+      out.has_at = true;
+    })
+    ->option_text("WHEN (default: the newest)");
 }
 
 void add_accept_earlier(CLI::App& cmd, choice_arguments& out) {
@@ -154,14 +170,7 @@ void add_restore(CLI::App& app, restore_arguments& out) {
     "  covey --keyspace users restore /backups/covey --as users-monday\n"
     "  covey restore s3://backups/prod --table Orders --at 10m");
   add_location(cmd, out.location);
-  cmd
-    .add_option("--at", out.choice.at,
-                "A backup's ID, a time such as 2027-01-05T14:03:00Z, an age "
-                "such as 10m, or point:NUMBER")
-    ->each([&out](const std::string&) {
-      out.choice.has_at = true;
-    })
-    ->option_text("WHEN (default: the newest)");
+  add_at(cmd, out.choice);
   add_accept_earlier(cmd, out.choice);
   cmd
     .add_option("--as", out.as, "Restore the keyspace or table under this name")
@@ -247,6 +256,24 @@ void add_verify(CLI::App& app, verify_arguments& out) {
 }
 
 } // namespace
+
+CLI::Option* add_backup_source(CLI::App& command, location_arguments& location,
+                               choice_arguments& choice) {
+  auto* backup = command
+                   .add_option("--backup", location.directory,
+                               "Read the table from this backup directory, or\n"
+                               "s3://BUCKET/PREFIX")
+                   ->option_text("LOCATION");
+  auto earlier = command.get_options().size();
+  add_at(command, choice);
+  add_accept_earlier(command, choice);
+  add_location_access(command, location);
+  command.remove_option(command.get_option("--s3-sse"));
+  auto all = command.get_options({});
+  for (auto i = earlier; i < all.size(); ++i)
+    all[i]->needs(backup);
+  return backup;
+}
 
 void add_backups(CLI::App& app, options& out) {
   add_backup(app, out.backup);

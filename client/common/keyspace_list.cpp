@@ -72,8 +72,8 @@ nlohmann::ordered_json usage_json(const Status& k) {
           {"estimated", x.estimated()},
           {"over_quota", x.over_quota()},
           {"throttled", x.throttled()},
-{"stream_bytes", x.stream_bytes()},
-{"stream_trimmed", x.stream_trimmed()}};
+          {"stream_bytes", x.stream_bytes()},
+          {"stream_trimmed", x.stream_trimmed()}};
 }
 
 nlohmann::ordered_json tables_json(const wire::StatusReply& status,

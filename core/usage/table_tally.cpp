@@ -154,7 +154,8 @@ void table_tally::add(uint32_t table, const entry& change) {
   auto i = tables_.try_emplace(table).first;
   auto& x = i->second;
   for (auto field :
-       {&entry::heads, &entry::items, &entry::bytes, &entry::name_rows, &entry::stream_heads, &entry::stream_bytes})
+       {&entry::heads, &entry::items, &entry::bytes, &entry::name_rows,
+        &entry::stream_heads, &entry::stream_bytes})
     x.*field = std::max<int64_t>(x.*field + change.*field, 0);
   if (change.name_rows > 0)
     x.name = change.name;
@@ -211,8 +212,12 @@ std::vector<table_size> table_tally::sizes(uint64_t keys) const {
                ? 0
                : share_of(static_cast<uint64_t>(sum), own, heads);
     };
-    result.push_back({id, std::min(static_cast<uint64_t>(x.items), own),
-                      own_share(x.bytes - x.stream_bytes), x.name, {}, streams.bytes});
+    result.push_back({id,
+                      std::min(static_cast<uint64_t>(x.items), own),
+                      own_share(x.bytes - x.stream_bytes),
+                      x.name,
+                      {},
+                      streams.bytes});
     for (const auto& [part, sums] : x.parts)
       result.back().parts.push_back(
         {part, own_share(sums.items), own_share(sums.bytes)});

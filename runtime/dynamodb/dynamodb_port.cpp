@@ -52,7 +52,8 @@ uint64_t size_of_disk(const std::string& data_directory) {
   std::error_code error;
   auto directory = std::filesystem::absolute(data_directory, error);
   // A new node may not have created it yet.
-  while (directory.has_relative_path() && !std::filesystem::exists(directory, error))
+  while (directory.has_relative_path()
+         && !std::filesystem::exists(directory, error))
     directory = directory.parent_path();
   auto space = std::filesystem::space(directory, error);
   return error ? 0 : space.capacity;
@@ -63,7 +64,8 @@ class dynamodb_worker {
 public:
   dynamodb_worker(const dynamodb_section& settings, port_host& host,
                   const node_context& node, operation_latencies& latencies,
-                  std::shared_ptr<dynamodb::catalog_progress> progress, uint64_t disk_bytes)
+                  std::shared_ptr<dynamodb::catalog_progress> progress,
+                  uint64_t disk_bytes)
     : node_(node),
       store_(host, settings.keyspace, node.wall_us, std::move(progress)),
       quotas_(host, node, core::keyspace_id(settings.keyspace), disk_bytes),
@@ -156,8 +158,9 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
   auto progress = std::make_shared<dynamodb::catalog_progress>();
   out->keyspace = &core::port_keyspaces::dynamodb;
   out->start_protocol
-    = [at, progress, disk_bytes = size_of_disk(config.node.data_directory)](port_host& host, const std::string& keyspace,
-                     const node_context& node, request_latencies& latencies) {
+    = [at, progress, disk_bytes = size_of_disk(config.node.data_directory)](
+        port_host& host, const std::string& keyspace, const node_context& node,
+        request_latencies& latencies) {
         auto settings = at;
         settings.keyspace = keyspace;
         auto worker = std::make_shared<dynamodb_worker>(

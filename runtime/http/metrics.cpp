@@ -55,7 +55,8 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_requests_per_second", "gauge", "keyspace",
    "Its rate quota, or 0."},
   {"keyspace_stream_bytes", "gauge", "keyspace",
-   "Size of the streams of its DynamoDB tables, including deleted tables. It is "
+   "Size of the streams of its DynamoDB tables, including deleted tables. It "
+   "is "
    "outside `keyspace_bytes` and the quota."},
   {"keyspace_stream_trimmed", "gauge", "keyspace",
    "1 if one of those has lost records before 24 hours within the last hour."},

@@ -105,8 +105,8 @@ json usage_json(const wire::KeyspaceStatus::Usage& x) {
           {"complete", x.complete()},
           {"over_quota", x.over_quota()},
           {"throttled", x.throttled()},
-{"stream_bytes", x.stream_bytes()},
-{"stream_trimmed", x.stream_trimmed()}};
+          {"stream_bytes", x.stream_bytes()},
+          {"stream_trimmed", x.stream_trimmed()}};
 }
 
 json tables_json(const wire::StatusReply& status, const std::string& keyspace) {
