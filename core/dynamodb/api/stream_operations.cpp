@@ -6,6 +6,7 @@
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
 #include "covey/core/dynamodb/api/tables/table_rights.hpp"
+#include "covey/core/dynamodb/gateway/catalog.hpp"
 #include "covey/core/dynamodb/gateway/catalog_access.hpp"
 #include "covey/core/dynamodb/gateway/store.hpp"
 #include "covey/core/dynamodb/gateway/stream_access.hpp"
@@ -21,6 +22,9 @@ namespace {
 
 constexpr uint32_t max_listed = 100;
 constexpr uint32_t max_records = 1000;
+/// GetRecords reads the catalog only once in this time for each reader. An
+/// iterator is dated by that read.
+constexpr uint64_t stream_trust_ms = 1000;
 
 /// A stream as the catalog had it before any of its shards was read. If it is
 /// closed, later reads therefore see its last records.
@@ -39,6 +43,17 @@ struct table_stream {
 
 using stream_list = std::vector<table_stream>;
 
+stream_list readable_streams(const api_exchange& x,
+                             const std::vector<table_ptr>& tables) {
+  auto now = x.parts().data.date_ms();
+  stream_list result;
+  for (const auto& table : tables)
+    for (const auto& stream : table->streams)
+      if (stream.closed_ms == 0 || now < stream.closed_ms + stream_retention_ms)
+        result.push_back({table, stream, stream_label(stream.created_ms)});
+  return result;
+}
+
 /// Finds the readable streams of all tables that have or had the name, or with
 /// an empty name of all tables. Newer tables come later.
 void find_streams(api_exchange& x, const std::string& name,
@@ -46,33 +61,53 @@ void find_streams(api_exchange& x, const std::string& name,
   list_stream_tables(
     x, name,
     [&x, done = std::move(done)](const std::vector<table_ptr>& tables) {
-      auto now = x.parts().data.date_ms();
-      stream_list result;
-      for (const auto& table : tables)
-        for (const auto& stream : table->streams)
-          if (stream.closed_ms == 0
-              || now < stream.closed_ms + stream_retention_ms)
-            result.push_back({table, stream, stream_label(stream.created_ms)});
-      done(std::move(result));
+      done(readable_streams(x, tables));
     });
 }
 
-void find_stream(api_exchange& x, const resource_name& name,
-                 std::function<void(const table_stream&)> done) {
-  find_streams(x, name.table,
-               [&x, name, done = std::move(done)](const stream_list& streams) {
-                 auto i = std::find_if(streams.rbegin(), streams.rend(),
-                                       [&name](const table_stream& stream) {
-                                         return stream.label == name.stream;
-                                       });
-                 if (i == streams.rend())
-                   throw api_error{
-                     not_found_error,
-                     "Requested resource not found: Stream: "
-                       + stream_arn(x.who().region, name.table, name.stream)
-                       + " not found"};
-                 done(*i);
-               });
+/// Selects among the streams of one name, whose rights were checked. A forged
+/// iterator therefore reaches no other table.
+struct stream_query {
+  std::string table;
+  std::function<bool(const table_stream&)> matches;
+  /// How the error names the stream if there is none.
+  std::string missing;
+
+  std::optional<table_stream> find_in(const stream_list& streams) const {
+    auto i = std::find_if(streams.rbegin(), streams.rend(), matches);
+    return i != streams.rend() ? std::optional{*i} : std::nullopt;
+  }
+};
+
+using stream_handler = std::function<void(const table_stream&)>;
+
+/// Asks a nearby replica, which may not know yet that the stream is closed. The
+/// leader knows new streams, and those of deleted tables.
+void find_stream(api_exchange& x, const stream_query& query,
+                 const stream_handler& done) {
+  auto on_listed = [query, done](const stream_list& streams) {
+    auto found = query.find_in(streams);
+    if (!found)
+      throw api_error{not_found_error,
+                      "Requested resource not found: " + query.missing};
+    done(*found);
+  };
+  find_table_nearby(
+    x, query.table, [&x, query, done, on_listed](const table_ptr& table) {
+      if (auto found
+          = table ? query.find_in(readable_streams(x, {table})) : std::nullopt)
+        return done(*found);
+      find_streams(x, query.table, on_listed);
+    });
+}
+
+stream_query query_of(const api_exchange& x, const resource_name& name) {
+  return {name.table,
+          [label = name.stream](const table_stream& stream) {
+            return stream.label == label;
+          },
+          "Stream: " + stream_arn(x.who().region, name.table, name.stream)
+            + " not found"};
 }
 
 resource_name read_stream_arn(const constraints::parameter& x) {
@@ -164,8 +199,14 @@ struct shard_page {
   table_stream stream;
   std::vector<uint32_t> shards{};
   bool has_more = false;
-  /// The last sequence of each of the `shards`, if the stream is closed.
+  /// Set if the request asks for it.
+  std::optional<bool> has_pending_records{};
+  /// The last sequence of each of the `shards`, if the page `needs_ends`.
   std::vector<uint64_t> ends{};
+
+  bool needs_ends() const {
+    return stream.is_closed() || has_pending_records.has_value();
+  }
 };
 
 std::string_view status_of(const table_stream& x) {
@@ -186,6 +227,8 @@ void respond_with_shards(api_exchange& x, const shard_page& page) {
   out.name("StreamViewType").string(name_of(history.schema.view));
   out.name("CreationRequestDateTime").timestamp(history.created_ms);
   write_key_schema(out, page.stream.table->schema.keys);
+  if (page.has_pending_records)
+    out.name("HasPendingRecords").boolean(*page.has_pending_records);
   out.name("Shards").begin_array();
   for (size_t i = 0; i < page.shards.size(); ++i) {
     auto shard = page.shards[i];
@@ -196,7 +239,11 @@ void respond_with_shards(api_exchange& x, const shard_page& page) {
     if (page.stream.is_closed())
       out.name("EndingSequenceNumber")
         .string(sequence_number(history, shard, page.ends[i]));
-    out.end_object().end_object();
+    out.end_object();
+    if (page.has_pending_records)
+      out.name("LatestSequenceNumber")
+        .string(sequence_number(history, shard, page.ends[i]));
+    out.end_object();
   }
   out.end_array();
   if (page.has_more)
@@ -207,7 +254,7 @@ void respond_with_shards(api_exchange& x, const shard_page& page) {
 }
 
 void describe_shards(api_exchange& x, const std::shared_ptr<shard_page>& page) {
-  if (!page->stream.is_closed() || page->ends.size() == page->shards.size()) {
+  if (!page->needs_ends() || page->ends.size() == page->shards.size()) {
     respond_with_shards(x, *page);
     return;
   }
@@ -231,19 +278,27 @@ void handle_describe_stream(api_exchange& x, json_value request) {
   check.finish();
   require_any_right(x, name.table);
   auto wants_children = filter.has_value();
-  find_stream(x, name,
-              [&x, after, limit, wants_children](const table_stream& stream) {
-                auto page = std::make_shared<shard_page>(shard_page{stream});
-                // Shards never split, so none has children.
-                auto count = wants_children ? 0 : stream.history.schema.shards;
-                for (uint32_t shard = 0; shard < count; ++shard)
-                  if (shard_id(stream.history, shard) > after)
-                    page->shards.push_back(shard);
-                page->has_more = page->shards.size() > limit;
-                if (page->has_more)
-                  page->shards.resize(limit);
-                describe_shards(x, page);
-              });
+  auto extension = request.find("CheckPendingRecords");
+  auto checks_pending = extension && extension->as_bool();
+  auto on_found = [&x, after, limit, wants_children,
+                   checks_pending](const table_stream& stream) {
+    auto page = std::make_shared<shard_page>(shard_page{stream});
+    // Shards never split, so none has children.
+    auto count = wants_children ? 0 : stream.history.schema.shards;
+    for (uint32_t shard = 0; shard < count; ++shard)
+      if (shard_id(stream.history, shard) > after)
+        page->shards.push_back(shard);
+    page->has_more = page->shards.size() > limit;
+    if (page->has_more)
+      page->shards.resize(limit);
+    if (!checks_pending)
+      return describe_shards(x, page);
+    has_pending_records(x, stream.table->schema.id, [&x, page](bool found) {
+      page->has_pending_records = found;
+      describe_shards(x, page);
+    });
+  };
+  find_stream(x, query_of(x, name), on_found);
 }
 
 /// A position in a shard, as in `shard_iterator`.
@@ -251,13 +306,20 @@ struct shard_position {
   table_stream stream;
   uint32_t shard = 0;
   std::optional<uint64_t> after{};
+  /// When the catalog was last read for the reader. 0: for this request.
+  uint64_t checked_ms = 0;
 };
 
 std::string iterator_at(const api_exchange& x, const shard_position& at) {
   const auto& table = *at.stream.table;
+  auto issued_ms
+    = at.checked_ms != 0 ? at.checked_ms : x.parts().data.date_ms();
+  // The cache of the next worker may not have the stream's end yet.
+  if (at.stream.is_closed())
+    issued_ms -= stream_trust_ms;
   return encode(shard_iterator{table.name, table.schema.id,
                                at.stream.history.created_ms, at.shard, at.after,
-                               x.parts().data.date_ms()});
+                               issued_ms});
 }
 
 /// Reads the records that follow the position, and fails if the first has been
@@ -387,7 +449,7 @@ void handle_get_shard_iterator(api_exchange& x, json_value request) {
   check_presence("Timestamp", type == "AT_TIMESTAMP", timestamp.has_value());
   auto time_ms = timestamp ? read_timestamp_ms(*timestamp) : 0;
   x.require(name.table, table_right::read);
-  find_stream(x, name,
+  find_stream(x, query_of(x, name),
               [&x, id, type, number, time_ms](const table_stream& stream) {
                 shard_position start{stream, find_shard(stream.history, id)};
                 if (type == "TRIM_HORIZON")
@@ -453,17 +515,23 @@ void respond_with_records(api_exchange& x, shard_position at,
   x.respond(std::move(out));
 }
 
-/// `streams` belong to the name whose rights were checked. The iterator only
-/// selects among them, so a forged one reaches no other table.
-shard_position locate(const shard_iterator& iterator,
-                      const stream_list& streams) {
-  for (const auto& stream : streams)
-    if (stream.table->schema.id == iterator.table_id
-        && stream.history.created_ms == iterator.stream_created_ms
-        && iterator.shard < stream.history.schema.shards)
-      return {stream, iterator.shard, iterator.after};
-  throw api_error{not_found_error,
-                  "Requested resource not found: Stream does not exist"};
+stream_query query_of(const shard_iterator& iterator) {
+  return {iterator.table,
+          [iterator](const table_stream& stream) {
+            return stream.table->schema.id == iterator.table_id
+                   && stream.history.created_ms == iterator.stream_created_ms
+                   && iterator.shard < stream.history.schema.shards;
+          },
+          "Stream does not exist"};
+}
+
+void get_records_at(api_exchange& x, const shard_position& at, uint32_t limit) {
+  read_from(x, at, limit,
+            "Invalid ShardIterator: a restore or recovery has removed its "
+            "position; continue with the table's LatestStreamArn",
+            [&x, at](const shard_slice& slice) {
+              respond_with_records(x, at, slice);
+            });
 }
 
 void handle_get_records(api_exchange& x, json_value request) {
@@ -480,16 +548,16 @@ void handle_get_records(api_exchange& x, json_value request) {
     throw api_error{
       "ExpiredIteratorException",
       "The shard iterator has expired: it is valid for 15 minutes"};
-  find_streams(
-    x, iterator.table, [&x, iterator, limit](const stream_list& streams) {
-      auto at = locate(iterator, streams);
-      read_from(x, at, limit,
-                "Invalid ShardIterator: a restore or recovery has removed its "
-                "position; continue with the table's LatestStreamArn",
-                [&x, at](const shard_slice& slice) {
-                  respond_with_records(x, at, slice);
-                });
-    });
+  auto query = query_of(iterator);
+  if (auto table = x.parts().tables.cached(iterator.table);
+      table && x.sees(*table) && now - iterator.issued_ms < stream_trust_ms)
+    if (auto stream = query.find_in(readable_streams(x, {table})))
+      return get_records_at(
+        x, {*stream, iterator.shard, iterator.after, iterator.issued_ms},
+        limit);
+  find_stream(x, query, [&x, iterator, limit](const table_stream& stream) {
+    get_records_at(x, {stream, iterator.shard, iterator.after}, limit);
+  });
 }
 
 } // namespace

@@ -86,6 +86,22 @@ void search_after(api_exchange& x, uint64_t after,
              });
 }
 
+void check_pending_from(api_exchange& x, uint32_t table, std::string key,
+                        const std::function<void(bool)>& done) {
+  auto call = begin_call(call_kind::check_deliveries, std::move(key));
+  arguments_of(call).u32(table);
+  arguments_of(call).u64(0);
+  arguments_of(call).u8(extended_reply);
+  send_call(x, std::move(call), false, [&x, table, done](byte_reader reply) {
+    reply.u64();
+    auto is_pending = reply.u8() != 0;
+    auto next = reply.bytes();
+    if (is_pending || next.empty())
+      return done(is_pending);
+    check_pending_from(x, table, std::string{next}, done);
+  });
+}
+
 } // namespace
 
 void read_shard(api_exchange& x, const shard_read& read, slice_handler done) {
@@ -117,6 +133,11 @@ void find_time_in_shard(api_exchange& x, const shard_address& shard,
   search_after(x, 0,
                std::make_shared<time_search>(
                  time_search{shard, time_ms, std::move(done)}));
+}
+
+void has_pending_records(api_exchange& x, uint32_t table,
+                         const std::function<void(bool)>& done) {
+  check_pending_from(x, table, keys_of_part(table, 0).first, done);
 }
 
 api_error trimmed_data_error() {

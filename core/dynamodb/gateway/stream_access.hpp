@@ -46,6 +46,11 @@ void read_shard(api_exchange& x, const shard_read& read,
 void find_time_in_shard(api_exchange& x, const shard_address& shard,
                         uint64_t time_ms, std::function<void(uint64_t)> done);
 
+/// Passes false only if every write of the table that was acknowledged before
+/// the call has its record in a shard. Pending index entries also count.
+void has_pending_records(api_exchange& x, uint32_t table,
+                         const std::function<void(bool)>& done);
+
 api_error trimmed_data_error();
 
 } // namespace covey::core::dynamodb

@@ -217,6 +217,8 @@ void deliver(leader_call& call) {
 void check_deliveries(leader_call& call) {
   auto table = call.in.u32();
   auto until_ms = call.in.u64();
+  if (take_extension(call.in) && !call.db.notes().locks.admits_count())
+    return call.db.fail(operation_status::locked, {});
   auto first = delivery_mark(table, 0).pack();
   if (until_ms == 0) {
     auto generation = call.db.totals().generation;

@@ -43,7 +43,8 @@ void deliver(leader_call& call);
 /// Takes a time (u64), or 0 for that of the newest pending delivery of the
 /// table. Replies with that time, whether a delivery up to then is pending
 /// (u8), and the `next_partition` (bytes) of the items. The table (u32) comes
-/// first.
+/// first. After `extended_reply` as the last argument, it first waits for the
+/// prepared transactions, which may store deliveries.
 void check_deliveries(leader_call& call);
 
 /// May take a sequence number and a limit (varints). Replies with the sequence

@@ -3,6 +3,7 @@
 #define CAF_SUITE dynamodb.stream_operations
 
 #include "covey/core/dynamodb/api/stream_positions.hpp"
+#include "covey/core/dynamodb/gateway/table_quotas.hpp"
 #include "covey/core/dynamodb/rows/item_requests.hpp"
 #include "covey/tests/core/dynamodb/table_fixture.hpp"
 
@@ -19,8 +20,41 @@ constexpr auto stream_off
   = R"({"StreamSpecification": {"StreamEnabled": false}})";
 
 /// The table "orders" has the stream `arn`.
-struct stream_fixture : covey::core::test::table_fixture {
-  std::string arn = create("orders", stream_on)["LatestStreamArn"];
+struct stream_fixture : covey::core::test::table_fixture, table_quotas {
+  stream_fixture() {
+    pass(1000);
+    store.drop_pending();
+    service = std::make_unique<covey::core::dynamodb::service>(store, this);
+    service->start_polling();
+    arn = create("orders", stream_on)["LatestStreamArn"];
+  }
+
+  std::string arn;
+  uint64_t budget = UINT64_MAX;
+  std::set<uint32_t> trimmed_tables;
+
+  bool admit(const table_record&) override {
+    return true;
+  }
+  bool is_full(const table_record&) override {
+    return false;
+  }
+  void count_size_rejection(const table_record&) override {}
+  uint64_t stream_budget_bytes() const override {
+    return budget;
+  }
+  void report_trim(uint32_t table) override {
+    trimmed_tables.insert(table);
+  }
+
+  /// Its record has 300 KB.
+  void put_large(const std::string& key) {
+    ok("PutItem",
+       {{"TableName", "orders"},
+        {"Item",
+         {{"p", {{"S", key}}}, {"v", {{"S", std::string(300'000, 'x')}}}}}});
+    pass(1000);
+  }
 
   void put(const std::string& key, int value = 0) {
     ok(
@@ -44,6 +78,16 @@ struct stream_fixture : covey::core::test::table_fixture {
   /// The response is also a request for GetRecords.
   json iterator(const char* type, const json& number = {}, size_t shard = 0) {
     return ok("GetShardIterator", position(type, number, shard));
+  }
+
+  json position_at(uint64_t time_ms) {
+    auto result = position("AT_TIMESTAMP");
+    result["Timestamp"] = static_cast<double>(time_ms) / 1000;
+    return result;
+  }
+
+  json iterator_at(uint64_t time_ms) {
+    return ok("GetShardIterator", position_at(time_ms));
   }
 
   json records(const json& request) {
@@ -210,39 +254,113 @@ CAF_TEST(a shard keeps its newest records up to its size limit) {
   ok("TagResource", tags);
   auto slow = iterator("LATEST");
   for (const auto* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
-    ok("PutItem",
-       {{"TableName", "orders"},
-        {"Item",
-         {{"p", {{"S", key}}}, {"v", {{"S", std::string(300'000, 'x')}}}}}});
+    put_large(key);
   pass(1000);
   CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "efgh");
   CAF_CHECK_EQUAL(error_of("GetRecords", slow), "TrimmedDataAccessException");
 }
 
-CAF_TEST(a disabled stream loses its records only at a quota) {
-  put("a");
+CAF_TEST(the streams of a table share its budget and the newest comes first) {
+  for (const auto* key : {"a", "b", "c"})
+    put_large(key);
+  auto older = arn;
   update("orders", stream_off);
   pass(10'000);
-  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "a");
-  std::atomic<uint64_t> refusals{0};
-  store.keys.sides.at(0).context.over_quota = &refusals;
+  arn = update("orders", stream_on)["LatestStreamArn"];
+  put_large("d");
+  put_large("e");
+  budget = 1'000'000;
   pass(10'000);
-  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "");
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "de");
+  arn = older;
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "bc");
+  CAF_CHECK_EQUAL(trimmed_tables.size(), 1u);
 }
 
-CAF_TEST(an open stream keeps half of a quota that has been reached) {
-  store.size_quota = 1'000'000;
-  for (const auto* key : {"a", "b", "c", "d"})
-    ok("PutItem",
-       {{"TableName", "orders"},
-        {"Item",
-         {{"p", {{"S", key}}}, {"v", {{"S", std::string(300'000, 'x')}}}}}});
-  pass(10'000);
-  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "abcd");
+CAF_TEST(a quota or a full disk takes no record from a table that exists) {
+  budget = 10'000'000;
+  put_large("a");
+  put_large("b");
+  update("orders", stream_off);
   std::atomic<uint64_t> refusals{0};
-  store.keys.sides.at(0).context.over_quota = &refusals;
+  auto& context = store.keys.sides.at(0).context;
+  context.over_quota = &refusals;
+  context.disk_full = true;
   pass(10'000);
-  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "cd");
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "ab");
+  context.disk_full = false;
+  ok("DeleteTable", {{"TableName", "orders"}});
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "ab");
+  CAF_CHECK(trimmed_tables.empty());
+  context.disk_full = true;
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "b");
+  CAF_CHECK_EQUAL(trimmed_tables.size(), 1u);
+  context.over_quota = nullptr;
+}
+
+CAF_TEST(an iterator at a time begins with the first record from then on) {
+  const std::string all = "abcdefghijk";
+  CAF_CHECK_EQUAL(keys(iterator_at(0)), "");
+  std::vector<uint64_t> times;
+  for (auto key : all) {
+    times.push_back(store.date_ms());
+    put({key});
+  }
+  for (size_t i = 0; i < all.size(); ++i) {
+    CAF_CHECK_EQUAL(keys(iterator_at(times[i])), all.substr(i));
+    CAF_CHECK_EQUAL(keys(iterator_at(times[i] + 500)), all.substr(i + 1));
+  }
+  auto future = iterator_at(store.date_ms() + 60'000);
+  put("l");
+  CAF_CHECK_EQUAL(keys(future), "l");
+  auto misplaced = position("LATEST");
+  misplaced["Timestamp"] = 1;
+  auto negative = position_at(0);
+  negative["Timestamp"] = -1;
+  for (const auto& request : {position("AT_TIMESTAMP"), misplaced, negative})
+    CAF_CHECK_EQUAL(error_of("GetShardIterator", request),
+                    "ValidationException");
+}
+
+CAF_TEST(a position fails exactly if a record that it wants was trimmed) {
+  const std::string trimmed = "TrimmedDataAccessException";
+  std::vector<uint64_t> times;
+  std::vector<json> numbers{
+    stream()["Shards"][0]["SequenceNumberRange"]["StartingSequenceNumber"]};
+  for (const auto* key : {"a", "b", "c", "d"}) {
+    auto before = iterator("LATEST");
+    times.push_back(store.date_ms());
+    put_large(key);
+    numbers.push_back(records(before)[0]["dynamodb"]["SequenceNumber"]);
+  }
+  auto oldest = iterator("TRIM_HORIZON");
+  budget = 500'000;
+  pass(10'000);
+  CAF_CHECK_EQUAL(error_of("GetRecords", oldest), trimmed);
+  for (const auto& request : {position("AFTER_SEQUENCE_NUMBER", numbers[0]),
+                              position("AFTER_SEQUENCE_NUMBER", numbers[1]),
+                              position("AT_SEQUENCE_NUMBER", numbers[2]),
+                              position_at(0), position_at(times[1])})
+    CAF_CHECK_EQUAL(error_of("GetShardIterator", request), trimmed);
+  CAF_CHECK_EQUAL(keys(iterator("AFTER_SEQUENCE_NUMBER", numbers[2])), "cd");
+  CAF_CHECK_EQUAL(keys(iterator_at(times[1] + 500)), "cd");
+  jump(stream_retention_ms + 600'000);
+  CAF_CHECK_EQUAL(error_of("GetShardIterator", position_at(times[3])), trimmed);
+  CAF_CHECK_EQUAL(keys(iterator_at(times[3] + 500)), "");
+  CAF_CHECK_EQUAL(keys(iterator("AFTER_SEQUENCE_NUMBER", numbers[4])), "");
+  put("e");
+  CAF_CHECK_EQUAL(keys(iterator_at(times[3] + 500)), "e");
+}
+
+CAF_TEST(a description can prove that a reader has all records) {
+  put("a");
+  CAF_CHECK(!stream().contains("HasPendingRecords"));
+  json request{{"StreamArn", arn}, {"CheckPendingRecords", true}};
+  auto page = ok("DescribeStream", request)["StreamDescription"];
+  CAF_CHECK(page["HasPendingRecords"] == false);
+  CAF_CHECK(page["Shards"][0]["LatestSequenceNumber"] == last_number());
 }
 
 CAF_TEST(a restore ends the stream and begins another) {

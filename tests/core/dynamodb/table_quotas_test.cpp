@@ -23,8 +23,14 @@ struct fixture : test::item_fixture, dynamodb::table_quotas {
     ++requests;
     return x.name != "plain" || !is_throttled;
   }
-  uint64_t reached_quota_bytes(const dynamodb::table_record& x) override {
-    return x.name == "plain" && is_full ? 1000 : 0;
+  bool is_full(const dynamodb::table_record& x) override {
+    return x.name == "plain" && is_at_quota;
+  }
+  uint64_t stream_budget_bytes() const override {
+    return 1'000'000;
+  }
+  void report_trim(uint32_t) override {
+    CAF_ERROR("a stream was trimmed");
   }
   void count_size_rejection(const dynamodb::table_record&) override {
     ++size_rejections;
@@ -68,7 +74,7 @@ struct fixture : test::item_fixture, dynamodb::table_quotas {
   }
 
   bool is_throttled = false;
-  bool is_full = false;
+  bool is_at_quota = false;
   int requests = 0;
   int size_rejections = 0;
   json a = typed({{"p", "a"}});
@@ -83,7 +89,7 @@ CAF_TEST_FIXTURE_SCOPE(table_quotas_tests, fixture)
 
 CAF_TEST(a full table refuses only what adds data to it) {
   put("plain", {{"p", "a"}});
-  is_full = true;
+  is_at_quota = true;
   check_reads_and_deletes("");
   check_writes("ItemCollectionSizeLimitExceededException");
   CAF_CHECK_EQUAL(size_rejections, 8);
@@ -100,7 +106,7 @@ CAF_TEST(the retry of an applied write succeeds although the table is full) {
     for (const auto& [name, body] : calls)
       CAF_CHECK_EQUAL(error_type(call(name, body, "id", attempt)), "");
     ok("DeleteItem", key_a);
-    is_full = true;
+    is_at_quota = true;
   }
 }
 
@@ -122,16 +128,14 @@ CAF_TEST(a batch counts once for each table) {
   CAF_CHECK_EQUAL(requests, 2);
 }
 
-CAF_TEST(the stream of a full table is trimmed) {
+CAF_TEST(a full table keeps its stream) {
   ok("UpdateTable", with(table, R"({"StreamSpecification":
     {"StreamEnabled": true, "StreamViewType": "NEW_IMAGE"}})"_json));
   for (const auto* key : {"a", "b", "c", "d"})
     put("plain", {{"p", key}, {"v", std::string(300, 'x')}});
+  is_at_quota = true;
   pass(10'000);
   CAF_CHECK_EQUAL(service->counters().trimmed_records, 0U);
-  is_full = true;
-  pass(10'000);
-  CAF_CHECK_EQUAL(service->counters().trimmed_records, 2U);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
@@ -147,6 +151,8 @@ CAF_TEST(the tally knows the keys of tables) {
        {key, entry_key(schema, {1, "", false, schema.keys}, x),
         entry_key(schema, {2, "", true, schema.keys}, x),
         deliveries_prefix(key), counter_key({schema.id, 3, 0}),
+        with_end_offset(stream_record_key(counter_key({schema.id, 3, 0}), 1),
+                        9),
         token_key("u", "t"), record_key(schema.id), std::string{"{user:1}"}})
     tally.add_head(row, "", 10);
   tally.add_head(
@@ -155,7 +161,11 @@ CAF_TEST(the tally knows the keys of tables) {
   auto sizes = tally.sizes(100);
   CAF_REQUIRE_EQUAL(sizes.size(), 1U);
   CAF_CHECK(sizes[0].id == schema.id && sizes[0].name == "Orders");
-  CAF_CHECK(sizes[0].items == 1 && sizes[0].bytes == 50);
+  CAF_CHECK(sizes[0].items == 1 && sizes[0].bytes == 40);
+  CAF_CHECK_EQUAL(sizes[0].stream_bytes, 20U);
+  // A split has moved the stream.
+  CAF_CHECK(tally.sizes(4)[0].bytes == 40
+            && tally.size_of_streams(4).bytes == 0);
   CAF_REQUIRE_EQUAL(sizes[0].parts.size(), 3U);
   for (uint32_t part = 0; part < 3; ++part)
     CAF_CHECK(sizes[0].parts[part].part == part
