@@ -1,11 +1,11 @@
 #include "covey/client/command/cursor_file.hpp"
 
+#include "covey/client/common/replaced_file.hpp"
+
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -45,23 +45,8 @@ std::string read_cursor_file(const std::string& path, std::string& cursor) {
 
 std::string write_cursor_file(const std::string& path,
                               const std::string& cursor) {
-  // Renaming must replace the target of a symbolic link, not the link.
-  std::error_code failed;
-  auto resolved = std::filesystem::canonical(path, failed);
-  auto target = failed ? path : resolved.string();
-  auto temporary = target + ".new";
-  auto* file = std::fopen(temporary.c_str(), "we");
-  if (file == nullptr)
-    return cursor_file_error("write", temporary);
-  std::string error;
-  if (std::fprintf(file, "%s\n", cursor.c_str()) < 0 || std::fflush(file) != 0
-      || ::fsync(::fileno(file)) != 0
-      || std::rename(temporary.c_str(), target.c_str()) != 0) {
-    error = cursor_file_error("write", path);
-    ::unlink(temporary.c_str());
-  }
-  std::fclose(file);
-  return error;
+  return replace_file(path, cursor + '\n') ? std::string{}
+                                           : cursor_file_error("write", path);
 }
 
 } // namespace covey::client

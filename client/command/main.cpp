@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/dynamodb/table_copy.hpp"
 #include "covey/client/dynamodb/table_export.hpp"
 #include "covey/client/dynamodb/table_import.hpp"
 #include "covey/client/trigger/trigger.hpp"
@@ -40,6 +41,8 @@ int run(const options& opts) {
     end(opts, run_certs(opts));
   if (!opts.table_export.table.empty())
     end(opts, export_table(opts.table_export));
+  if (opts.command == "copy-table")
+    end(opts, copy_table(opts.table_copy));
   if (!opts.import.table_import.table.empty())
     end(opts, import_table(opts.import));
   using command = int (*)(const options&, client&);

@@ -26,6 +26,10 @@ public:
   duration time_left() const {
     return std::chrono::duration_cast<duration>(deadline_ - clock::now());
   }
+  /// After progress: moves the deadline, and keeps the length of the pauses.
+  void extend(duration limit) {
+    deadline_ = clock::now() + limit;
+  }
   /// For a caller that cannot sleep. Nothing if the deadline comes first.
   std::optional<clock::time_point> next_attempt() {
     auto due = clock::now() + next_pause();

@@ -203,6 +203,10 @@ void export_lister::add_directory(const fs::path& path) {
     if (x.value("outputFormat", "") == "ION")
       throw listing_error{path, core::dynamodb::ion_export};
     total = item_count(x);
+    for (auto [name, text] : {std::pair{"exportTime", &result.export_time},
+                              {"tableId", &result.table_id}})
+      if (x.contains(name) && x.at(name).is_string())
+        *text = x.at(name).get<std::string>();
   });
   std::set<fs::path> found;
   for (const auto& entry : fs::directory_iterator{data})

@@ -26,6 +26,9 @@ struct export_listing {
   std::vector<export_file> files;
   /// Data files beside a manifest that does not list them.
   std::vector<std::string> unlisted;
+  /// From manifest-summary.json; empty if it does not say.
+  std::string export_time;
+  std::string table_id;
   /// Why the paths cannot be imported, and what to do; otherwise empty.
   std::string error;
 };

@@ -22,8 +22,13 @@ std::string batch_request(const std::string& table, const item_batch& items) {
   out.begin_object().name("RequestItems").begin_object();
   out.name(table).begin_array();
   for (const auto& x : items) {
-    out.begin_object().name("PutRequest").begin_object();
-    out.name("Item").raw(x.content.json).end_object().end_object();
+    auto is_put = !x.content.json.empty();
+    out.begin_object()
+      .name(is_put ? "PutRequest" : "DeleteRequest")
+      .begin_object();
+    out.name(is_put ? "Item" : "Key")
+      .raw(is_put ? x.content.json : x.content.key);
+    out.end_object().end_object();
   }
   return out.end_array().end_object().end_object().take();
 }
@@ -38,6 +43,8 @@ bool keep_unprocessed(const target_table& table, std::string_view response,
     return std::find(left.begin(), left.end(), x.content.key) != left.end();
   };
   auto end = std::partition(items.begin(), items.end(), is_unprocessed);
+  if (static_cast<size_t>(end - items.begin()) != keys->size())
+    return false;
   outcome.written += static_cast<uint64_t>(items.end() - end);
   items.erase(end, items.end());
   return true;
@@ -58,12 +65,16 @@ void write_items(const target_table& table, dynamodb_connection& connection,
           write_items(table, connection, {std::move(x)}, outcome);
       return;
     }
+    auto sent = items.size();
     if (response.what != response_kind::success)
       outcome.failure = std::move(response);
     else if (!keep_unprocessed(table, response.text, items, outcome))
       outcome.failure = {response_kind::refused, "a response is malformed"};
     else if (!items.empty() && !retries.pause())
       outcome.failure = {response_kind::transient, "items stay unprocessed"};
+    // A table with little capacity takes a few items at a time.
+    if (items.size() < sent)
+      retries.extend(table.endpoint.retry_limit);
   }
 }
 

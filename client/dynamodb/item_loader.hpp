@@ -1,4 +1,4 @@
-// Writes items to a table with BatchWriteItem, over several connections.
+// Puts and deletes items with BatchWriteItem, over several connections.
 
 #pragma once
 

@@ -29,6 +29,21 @@ table_error records_lost(const std::string& shard) {
 
 } // namespace
 
+ddb::shard_listing list_stream_shards(dynamodb_connection& link,
+                                      const std::string& arn) {
+  ddb::shard_listing result;
+  std::string after;
+  for (size_t pages = 0; pages == 0 || !after.empty(); ++pages) {
+    if (std::max(pages, result.shards.size()) > max_listed_shards)
+      ddb::refuse("the list of shards does not end");
+    auto response = link.require("DescribeStream",
+                                 ddb::describe_stream_request(arn, after));
+    after = ddb::parse_shard_page(response.text, result);
+    result.date_ms = response.date_ms;
+  }
+  return result;
+}
+
 stream_reader::stream_reader(stream_reader_options options,
                              ddb::stream_position from)
   : options_(std::move(options)),
@@ -61,20 +76,11 @@ void stream_reader::check(std::string_view operation,
 void stream_reader::list_shards(dynamodb_connection& link,
                                 std::unique_lock<std::mutex>& lock) {
   lock.unlock();
-  ddb::shard_listing listing;
-  dynamodb_response response;
-  std::string after;
-  for (size_t pages = 0; pages == 0 || !after.empty(); ++pages) {
-    if (std::max(pages, listing.shards.size()) > max_listed_shards)
-      ddb::refuse("the list of shards does not end");
-    response = link.require("DescribeStream",
-                            ddb::describe_stream_request(options_.arn, after));
-    after = ddb::parse_shard_page(response.text, listing);
-  }
+  auto listing = list_stream_shards(link, options_.arn);
   lock.lock();
   if (started_ms_ == 0)
-    started_ms_ = response.date_ms;
-  date_ms_ = response.date_ms;
+    started_ms_ = listing.date_ms;
+  date_ms_ = listing.date_ms;
   dated_ms_ = steady_time_ms();
   if (auto lost = tracker_.end_listing(listing, dated_ms_))
     throw records_lost(*lost);
@@ -208,6 +214,11 @@ void stream_reader::acknowledge(const page& x) {
   --pages_;
   tracker_.end_read(x.advance, steady_time_ms());
   has_work_.notify_one();
+}
+
+void stream_reader::restart_quiet_time() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  tracker_.restart_quiet_time(steady_time_ms());
 }
 
 stream_status stream_reader::status() const {

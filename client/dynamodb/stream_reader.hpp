@@ -34,6 +34,10 @@ struct stream_status {
   bool has_ended = false;
 };
 
+/// Throws a `table_error`, or an `api_error` for a malformed response.
+core::dynamodb::shard_listing list_stream_shards(dynamodb_connection& link,
+                                                 const std::string& arn);
+
 /// Reads on threads of its own. Thread-safe.
 class stream_reader {
 public:
@@ -53,6 +57,8 @@ public:
   /// nor that shard's children are read.
   void acknowledge(const page& x);
   stream_status status() const;
+  /// Only later reads count towards `quiet_ms`.
+  void restart_quiet_time();
 
 private:
   void work();

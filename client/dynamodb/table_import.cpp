@@ -17,10 +17,6 @@ namespace ddb = core::dynamodb;
 constexpr uint64_t max_named_items = 100;
 constexpr size_t max_reason_bytes = 400;
 
-std::string counted(uint64_t count, const std::string& noun) {
-  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
-
 std::string shown_path(std::string_view path) {
   return path == "-" ? "stdin" : std::string{path};
 }
@@ -158,8 +154,8 @@ std::string table_import::import_file(const export_file& file) {
   };
   consumer.wants_more = [this, &unsupported] {
     if (report_.is_progress_due())
-      report_.show_progress(counted(imported_, "item") + " imported, "
-                            + counted(files_read_, "file") + " read");
+      report_.show_progress(with_count(imported_, "item") + " imported, "
+                            + with_count(files_read_, "file") + " read");
     return report_.ok() && unsupported.empty();
   };
   auto why = read_records(file.path, consumer);
@@ -170,7 +166,7 @@ std::string table_import::import_file(const export_file& file) {
   ++files_read_;
   if (file.items && *file.items != records) {
     ++miscounted_files_;
-    report_.lose(file.path + ": the file has " + counted(records, "item")
+    report_.lose(file.path + ": the file has " + with_count(records, "item")
                  + ", but manifest-files.json lists "
                  + std::to_string(*file.items) + "; download it again");
   }
@@ -190,14 +186,14 @@ void table_import::print_json() const {
 }
 
 int table_import::summarize() {
-  auto done = counted(imported_, "item") + " imported from "
-              + counted(files_read_, "file");
+  auto done = with_count(imported_, "item") + " imported from "
+              + with_count(files_read_, "file");
   if (!report_.ok())
-    done = "stopped after " + counted(imported_, "item");
+    done = "stopped after " + with_count(imported_, "item");
   if (rejected_ > 0)
     done += ", " + std::to_string(rejected_) + " rejected";
   if (miscounted_files_ > 0)
-    done += ", " + counted(miscounted_files_, "wrong item count");
+    done += ", " + with_count(miscounted_files_, "wrong item count");
   report_.say(
     "covey: import: " + done
     + (report_.ok()

@@ -11,7 +11,6 @@ namespace {
 namespace ddb = core::dynamodb;
 
 constexpr uint32_t max_scan_page_items = 1000;
-constexpr double bytes_per_read_unit = 4096;
 
 } // namespace
 

@@ -25,6 +25,8 @@ struct item_page {
   segment_position next{};
 };
 
+inline constexpr double bytes_per_read_unit = 4096;
+
 /// Spaces requests so that they consume a number of capacity units a second.
 /// Thread-safe.
 class capacity_limit {

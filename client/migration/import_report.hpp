@@ -9,6 +9,11 @@
 
 namespace covey::client {
 
+/// Such as "2 items".
+inline std::string with_count(uint64_t count, const std::string& noun) {
+  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
+}
+
 class import_report {
 public:
   import_report();

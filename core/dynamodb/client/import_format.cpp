@@ -19,12 +19,6 @@ std::optional<Result> try_reading(std::string_view text, Reader read) {
   }
 }
 
-std::string identity_of(const table_schema& table, const item& x) {
-  json_writer out;
-  write_json(out, key_of(table, nullptr, x));
-  return out.take();
-}
-
 attribute_type defined_type(json_value table, std::string_view name) {
   std::optional<attribute_type> result;
   required_member(table, "AttributeDefinitions")
@@ -39,6 +33,16 @@ attribute_type defined_type(json_value table, std::string_view name) {
 }
 
 } // namespace
+
+std::string canonical_key(const table_schema& table, json_value item_json) {
+  json_writer out;
+  out.begin_object();
+  for (const auto* keys : {&table.keys.partition, &table.keys.sort})
+    for (const auto& key : *keys)
+      write_json(out.name(key.name),
+                 parse_attribute(required_member(item_json, key.name)));
+  return out.end_object().take();
+}
 
 std::string unsupported_export(std::string_view first_record) {
   for (std::string_view mark : {"$ion_1_0", "{Item:", "{Record:"})
@@ -59,7 +63,7 @@ parse_export_record(const table_schema& table, std::string_view record) {
     auto json = required_member(document.parse(record), "Item");
     auto x = parse_item(json);
     check_item(table, x);
-    return exported_item{identity_of(table, x), json.text()};
+    return exported_item{canonical_key(table, json), json.text()};
   } catch (const api_error& error) {
     return error.text;
   }
@@ -86,8 +90,11 @@ parse_unprocessed_keys(const table_schema& table, std::string_view response) {
   return try_reading<keys>(response, [&table](json_value root) {
     keys result;
     auto add = [&table, &result](json_value write) {
-      auto json = required_member(required_member(write, "PutRequest"), "Item");
-      result.push_back(identity_of(table, parse_item(json)));
+      auto removal = write.find("DeleteRequest");
+      result.push_back(canonical_key(
+        table, removal ? required_member(*removal, "Key")
+                       : required_member(required_member(write, "PutRequest"),
+                                         "Item")));
     };
     required_member(root, "UnprocessedItems")
       .for_each_member([&add](std::string_view, json_value writes) {

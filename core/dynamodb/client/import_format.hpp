@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/rows/table_schema.hpp"
+#include "covey/core/dynamodb/values/json_value.hpp"
 
 #include <variant>
 
@@ -19,10 +20,15 @@ inline constexpr const char* scan_output
     "'{Item: .Items[]}'";
 
 struct exported_item {
-  /// Equal for items with the same primary key, however it is spelled.
+  /// As `canonical_key` returns it.
   std::string key;
+  /// Empty if the item is to be deleted.
   std::string json;
 };
+
+/// The JSON of an item's primary key, which is the same however the item spells
+/// the key. Throws an `api_error` if the item lacks the key.
+std::string canonical_key(const table_schema& table, json_value item_json);
 
 /// One of the texts above if a file that begins with this record is such an
 /// export, and otherwise empty.

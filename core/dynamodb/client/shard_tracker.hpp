@@ -46,6 +46,10 @@ struct listed_shard {
 struct shard_listing {
   std::vector<listed_shard> shards{};
   bool is_disabled = false;
+  bool is_enabling = false;
+  uint64_t created_ms = 0;
+  /// Of the last response.
+  uint64_t date_ms = 0;
 };
 
 struct shard_read {
@@ -103,6 +107,9 @@ public:
   }
   /// For how long all shards are known to have had no record but expiries.
   uint64_t quiet_ms() const;
+  void restart_quiet_time(uint64_t now_ms) {
+    last_change_ms_ = now_ms;
+  }
   /// The stream is disabled, and all its records have been handled.
   bool has_ended() const;
 

@@ -33,6 +33,8 @@ std::string parse_shard_page(std::string_view response, shard_listing& out) {
   json_document document;
   auto stream = required_member(document.parse(response), "StreamDescription");
   out.is_disabled = text_member(stream, "StreamStatus") == "DISABLED";
+  out.is_enabling = text_member(stream, "StreamStatus") == "ENABLING";
+  out.created_ms = time_member(stream, "CreationRequestDateTime");
   for_each_in(stream, "Shards", [&out](json_value x) {
     auto range = x.find("SequenceNumberRange");
     out.shards.push_back(
@@ -41,6 +43,19 @@ std::string parse_shard_page(std::string_view response, shard_listing& out) {
        range && range->find("EndingSequenceNumber")});
   });
   return text_member(stream, "LastEvaluatedShardId");
+}
+
+std::string pending_records_request(std::string_view arn) {
+  json_writer out;
+  out.begin_object().name("StreamArn").string(arn).name("Limit").integer(1);
+  return out.name("CheckPendingRecords").boolean(true).end_object().take();
+}
+
+bool has_pending_records(std::string_view response) {
+  json_document document;
+  auto flag = required_member(document.parse(response), "StreamDescription")
+                .find("HasPendingRecords");
+  return flag && flag->as_bool();
 }
 
 std::string shard_iterator_request(std::string_view arn, std::string_view shard,

@@ -31,6 +31,12 @@ std::string describe_stream_request(std::string_view arn,
 /// begins, or an empty text.
 std::string parse_shard_page(std::string_view response, shard_listing& out);
 
+/// Of DescribeStream. Asks covey whether acknowledged writes have not reached
+/// their shards yet.
+std::string pending_records_request(std::string_view arn);
+/// False for other servers.
+bool has_pending_records(std::string_view response);
+
 /// Begins after `sequence` if there is one, otherwise at `time_ms` unless that
 /// is 0, and otherwise at the oldest record.
 std::string shard_iterator_request(std::string_view arn, std::string_view shard,

@@ -1,0 +1,38 @@
+// Applies the records of the source's stream to the target of a table copy.
+
+#pragma once
+
+#include "covey/client/dynamodb/copy_writer.hpp"
+#include "covey/client/dynamodb/stream_reader.hpp"
+#include "covey/core/dynamodb/client/copied_items.hpp"
+
+namespace covey::client {
+
+/// A record has the whole item, so applying it again is harmless. Failures
+/// throw a `table_error`.
+class change_replay {
+public:
+  explicit change_replay(copy_context& x);
+
+  /// Applies the records that arrive within `wait`, and saves the position
+  /// about once a second.
+  void step(std::chrono::milliseconds wait);
+  /// Steps until the stream has had no write for `quiet` from now on, and saves
+  /// the position.
+  void drain(std::chrono::seconds quiet);
+  /// Steps, and shows the lag.
+  void follow();
+  void save();
+
+private:
+  std::string progress() const;
+  bool has_pending_records();
+
+  copy_context& context_;
+  copy_writer writer_;
+  core::dynamodb::item_parser parser_;
+  stream_reader reader_;
+  retry_schedule next_save_{{}};
+};
+
+} // namespace covey::client

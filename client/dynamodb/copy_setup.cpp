@@ -1,0 +1,273 @@
+#include "covey/client/dynamodb/copy_setup.hpp"
+
+#include "covey/client/backup/backup_time.hpp"
+#include "covey/client/dynamodb/stream_reader.hpp"
+
+namespace covey::client {
+
+namespace {
+
+namespace ddb = core::dynamodb;
+
+/// A write that a Scan does not see may have a time before the Scan's start.
+constexpr uint64_t replay_margin_ms = 300'000;
+/// If covey has trimmed a part of that margin, the Scan waits for a new one.
+constexpr uint64_t short_replay_margin_ms = 10'000;
+
+constexpr const char* copy_again
+  = "delete the target table and the state file to copy again";
+
+[[noreturn]] void refuse_copy(const std::string& why) {
+  throw table_error{why, exits::rejected};
+}
+
+std::string stream_command(const remote_table& table, const char* setting) {
+  return "aws dynamodb update-table --endpoint-url "
+         + table.endpoint().urls.front() + " --region "
+         + table.endpoint().region + " --table-name " + table.name()
+         + " --stream-specification " + setting;
+}
+
+void require_stream(const copy_context& x) {
+  const auto& view = x.definition.stream_view;
+  if (x.definition.has_stream_of_items())
+    return;
+  auto enable = stream_command(
+    x.source, "StreamEnabled=true,StreamViewType=NEW_AND_OLD_IMAGES");
+  if (view.empty())
+    refuse_copy(x.source.title()
+                + " has no stream; enable one with: " + enable);
+  refuse_copy("the stream of " + x.source.title() + " is " + view
+              + ", which lacks the new items. Its consumers must move to a new "
+                "stream; replace it with: "
+              + stream_command(x.source, "StreamEnabled=false") + " && "
+              + enable);
+}
+
+ddb::shard_listing enabled_stream(copy_context& x) {
+  for (auto retries = x.source.endpoint().retries();;) {
+    auto result = list_stream_shards(x.source.link(), x.definition.stream_arn);
+    if (!result.is_enabling)
+      return result;
+    if (!retries.pause())
+      throw table_error{"the source's stream is not enabled yet; repeat the "
+                        "command when it is",
+                        exits::unavailable};
+  }
+}
+
+bool has_trimmed_since(copy_context& x, const ddb::shard_listing& stream,
+                       uint64_t time_ms) {
+  if (time_ms + ddb::aws_stream_retention_ms < stream.date_ms)
+    return true;
+  if (x.source.endpoint().is_aws)
+    return false;
+  for (const auto& shard : stream.shards) {
+    auto response = x.source.link().call(
+      "GetShardIterator", ddb::shard_iterator_request(x.definition.stream_arn,
+                                                      shard.id, {}, time_ms));
+    // Only covey can tell.
+    if (!response.ok())
+      return response.error_type == trimmed_records;
+  }
+  return false;
+}
+
+uint64_t start_of_scanned_changes(copy_context& x,
+                                  const ddb::shard_listing& stream) {
+  if (!has_trimmed_since(x, stream, stream.date_ms - replay_margin_ms))
+    return stream.date_ms - replay_margin_ms;
+  x.say("warning: the source's stream holds less than five minutes of changes, "
+        "but must hold all that happen during the copy; raise the table's tag "
+        "covey:stream-mb");
+  retry_schedule margin{std::chrono::milliseconds{short_replay_margin_ms}};
+  while (margin.pause())
+    continue;
+  // Dates are rounded down.
+  return stream.date_ms + 1000;
+}
+
+/// The time from which the stream has what the target's items lack.
+uint64_t start_of_changes(copy_context& x) {
+  auto stream = enabled_stream(x);
+  const auto& opts = x.opts;
+  if (!opts.is_changes_only && opts.export_path.empty())
+    return start_of_scanned_changes(x, stream);
+  const auto& text = opts.is_changes_only ? opts.since : x.state.export_time;
+  auto time_ms = opts.is_changes_only && text.empty()
+                   ? stream.created_ms
+                   : parse_time(text, stream.date_ms).value_or(0);
+  if (time_ms <= replay_margin_ms
+      || time_ms > stream.date_ms + replay_margin_ms)
+    throw table_error{
+      opts.is_changes_only
+        ? "--since needs a past time, such as 2027-01-05T14:03:00Z or 2h"
+        : "manifest-summary.json of the export has no valid exportTime",
+      exits::usage};
+  std::string advice = opts.is_changes_only
+                         ? "; give --since the time up to which the target is "
+                           "current, or copy the whole table"
+                         : "; export the table again";
+  // The time of an export by Scan is rounded down.
+  if (time_ms + 1000 <= stream.created_ms)
+    refuse_copy("the source's stream lacks the changes from "
+                + time_text(time_ms) + " until it was enabled at "
+                + time_text(stream.created_ms) + advice);
+  auto result = opts.since.empty() ? time_ms - replay_margin_ms : time_ms;
+  if (has_trimmed_since(x, stream, result))
+    refuse_copy("the source's stream no longer has all changes since "
+                + time_text(result) + advice);
+  return result;
+}
+
+void create_target(copy_context& x) {
+  auto tags = x.source.tags(x.definition.arn);
+  auto plan = ddb::plan_table_copy(x.definition, x.target.name(),
+                                   tags.value_or(ddb::tag_list{}));
+  if (!tags)
+    plan.left_out.emplace_back("the tags, which cannot be read");
+  x.target.create(plan.request);
+  x.say("created " + x.target.title());
+  std::string list;
+  for (const auto& feature : plan.left_out)
+    list += feature + ", ";
+  x.say("not copied: " + list
+        + "any settings of backups, auto scaling and access");
+}
+
+void check_new_target(copy_context& x, const ddb::table_definition& target) {
+  if (target.identity == x.definition.identity
+      && x.target.name() == x.source.name())
+    refuse_copy("the source and the target are the same table; check --from "
+                "and --to, or name the target with --as");
+  if (!ddb::has_same_keys(target, x.definition))
+    refuse_copy(x.target.title()
+                + " has another primary key than the source; delete it, or "
+                  "name another table with --as");
+  if (!x.opts.is_changes_only && x.target.has_items())
+    refuse_copy(x.target.title() + " has items, and there is no state file '"
+                + x.file.path()
+                + "'. To resume a copy, use its directory or --state; to copy "
+                  "again, delete the table");
+  const auto& names = target.index_names;
+  for (const auto& index : x.definition.index_names)
+    if (std::find(names.begin(), names.end(), index) == names.end())
+      x.say("warning: the target lacks the index " + index);
+}
+
+} // namespace
+
+export_listing list_source_export(const copy_context& x) {
+  auto result = list_export_files({x.opts.export_path});
+  if (!result.error.empty())
+    throw table_error{result.error, exits::usage};
+  auto has_counts = std::all_of(result.files.begin(), result.files.end(),
+                                [](const export_file& file) {
+                                  return file.items.has_value();
+                                });
+  if (!has_counts || result.export_time.empty())
+    throw table_error{"--export needs the directory of a whole export, with "
+                      "manifest-summary.json and manifest-files.json",
+                      exits::usage};
+  const auto& id = x.definition.id;
+  if (!result.table_id.empty() && !id.empty() && result.table_id != id)
+    refuse_copy("'" + x.opts.export_path
+                + "' is an export of another table than " + x.source.title()
+                + "; load it with 'covey import --table'");
+  return result;
+}
+
+void begin_copy(copy_context& x) {
+  const auto& opts = x.opts;
+  auto& state = x.state;
+  if (opts.follows || opts.finishes || opts.is_changes_only)
+    require_stream(x);
+  if (!opts.export_path.empty())
+    state.export_time = list_source_export(x).export_time;
+  else if (!opts.is_changes_only)
+    state.segments.resize(opts.segments);
+  auto has_target = opts.is_changes_only || x.target.find().has_value();
+  if (has_target)
+    check_new_target(x, x.target.describe());
+  if (x.definition.has_stream_of_items()) {
+    state.stream_arn = x.definition.stream_arn;
+    state.position.since_ms = start_of_changes(x);
+  }
+  if (!has_target) {
+    create_target(x);
+    // Another command may have created the table first.
+    check_new_target(x, x.target.describe());
+  }
+  if (opts.is_changes_only)
+    state.reached = copy_state::step::following;
+  state.source = x.definition.identity;
+  state.target = x.target.describe().identity;
+  x.file.write(state);
+  x.say("the progress is saved in '" + x.file.path() + "'");
+}
+
+void check_resumed_copy(copy_context& x) {
+  const auto& state = x.state;
+  auto target = x.target.find();
+  if (state.source != x.definition.identity || !target
+      || state.target != target->identity)
+    refuse_copy("'" + x.file.path() + "' belongs to a copy "
+                + (state.source != x.definition.identity
+                     ? "from another table than " + x.source.title()
+                     : "to another table than today's " + x.target.title())
+                + "; delete the file to begin a new copy, or check --state");
+  if (state.reached == copy_state::step::copying
+      && state.export_time
+           != (x.opts.export_path.empty() ? ""
+                                          : list_source_export(x).export_time))
+    refuse_copy("the copy began with another --export; repeat the first "
+                "command, or "
+                + std::string{copy_again});
+  if (x.opts.is_changes_only && state.reached == copy_state::step::copying)
+    refuse_copy("the copy of the items is incomplete; omit --changes-only");
+  if (!x.opts.follows && !x.opts.finishes)
+    return;
+  if (state.stream_arn.empty())
+    refuse_copy("the copy began without a stream, so it lacks later changes; "
+                "enable one, and "
+                + std::string{copy_again});
+  if (state.reached != copy_state::step::finished)
+    check_source_stream(x);
+}
+
+void check_source_stream(copy_context& x) {
+  // The region in an ARN is that of the request.
+  auto label = [](const std::string& arn) {
+    return arn.substr(arn.rfind('/') + 1);
+  };
+  if (label(x.source.describe().stream_arn) != label(x.state.stream_arn))
+    refuse_copy("the stream of " + x.source.title()
+                + " was disabled during the copy, so changes are missing; "
+                  "enable one, and "
+                + copy_again);
+}
+
+void activate_target(copy_context& x) {
+  auto ttl = x.source.ttl_attribute();
+  if (!ttl)
+    x.say(
+      "warning: the source's TTL setting cannot be read, and is not copied");
+  if (ttl && !ttl->empty() && x.target.ttl_attribute() != ttl) {
+    x.target.enable_ttl(*ttl);
+    x.say("enabled the target's TTL on " + *ttl);
+  }
+  const auto& view = x.definition.stream_view;
+  auto target = x.target.describe();
+  if (target.identity != x.state.target)
+    refuse_copy(x.target.title() + " was replaced during the copy; "
+                + copy_again);
+  if (view.empty() || target.stream_view == view)
+    return;
+  if (!target.stream_view.empty())
+    return x.say("warning: the target's stream stays " + target.stream_view
+                 + ", while the source's is " + view);
+  x.target.enable_stream(view);
+  x.say("enabled the target's stream");
+}
+
+} // namespace covey::client

@@ -1,0 +1,29 @@
+// Writes the items and changes of a table copy to the target.
+
+#pragma once
+
+#include "covey/client/dynamodb/copy_context.hpp"
+#include "covey/client/dynamodb/item_loader.hpp"
+
+namespace covey::client {
+
+/// Throws a `table_error` for the first write that fails.
+class copy_writer {
+public:
+  explicit copy_writer(const copy_context& x);
+
+  void write(core::dynamodb::exported_item x);
+  /// Waits until the target has acknowledged all writes.
+  void flush();
+
+private:
+  void check(const batch_outcome& x) const;
+
+  target_table table_;
+  item_loader loader_;
+};
+
+/// Copies the items that `x.state` does not cover yet, and saves the progress.
+void copy_items(copy_context& x);
+
+} // namespace covey::client

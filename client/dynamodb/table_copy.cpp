@@ -1,0 +1,270 @@
+#include "covey/client/dynamodb/table_copy.hpp"
+
+#include "covey/client/dynamodb/change_replay.hpp"
+#include "covey/client/dynamodb/copy_setup.hpp"
+#include "covey/client/dynamodb/table_comparison.hpp"
+#include "covey/core/dynamodb/values/json_writer.hpp"
+
+namespace covey::client {
+
+namespace {
+
+namespace ddb = core::dynamodb;
+
+using copy_step = copy_state::step;
+
+constexpr const char* target_is_ready = "applications can use the target";
+
+class table_copy {
+public:
+  explicit table_copy(const table_copy_arguments& opts) : context_(opts) {}
+
+  /// Returns the result for people. Throws if the command fails.
+  std::string run();
+  void print_json(const std::string& error) const;
+
+private:
+  /// Whether --verify is all that remains to do.
+  bool only_compares();
+  void own_state_file();
+  /// `replay` is null unless this process applies changes.
+  void verify(change_replay* replay);
+  std::string follow();
+  void finish();
+  void hand_over_to_applications();
+  std::string totals() const;
+
+  copy_context context_;
+  std::optional<comparison_result> verified_;
+};
+
+std::string table_copy::totals() const {
+  return with_count(context_.state.items, "item") + " copied, "
+         + with_count(context_.state.changes, "change") + " applied";
+}
+
+bool table_copy::only_compares() {
+  auto& x = context_;
+  if (!x.opts.verifies || x.opts.follows || x.opts.finishes)
+    return false;
+  auto saved = x.file.read();
+  if (!saved)
+    return x.target.find() && (x.opts.is_changes_only || x.target.has_items());
+  x.state = *saved;
+  check_resumed_copy(x);
+  return saved->reached != copy_step::copying;
+}
+
+void table_copy::own_state_file() {
+  auto& x = context_;
+  if (x.opts.finishes)
+    x.file.request_handover();
+  while (!x.file.try_own()) {
+    if (!x.opts.finishes)
+      throw table_error{"another covey copy-table uses '" + x.file.path()
+                          + "'; wait until it has copied all items, then run "
+                            "--verify or --finish",
+                        exits::rejected};
+    x.show_progress([] {
+      return "waiting for the running copy to hand over";
+    });
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  }
+}
+
+void table_copy::verify(change_replay* replay) {
+  auto& x = context_;
+  if (!ddb::has_same_keys(x.target.describe(), x.definition))
+    throw table_error{"the tables have different primary keys; check the name "
+                      "of the target",
+                      exits::drift};
+  comparison_hooks hooks;
+  hooks.tick = [replay] {
+    if (replay != nullptr)
+      replay->step({});
+  };
+  hooks.applied_until_ms = [&x, replay]() -> std::optional<uint64_t> {
+    if (replay != nullptr)
+      return x.state.position.read_ms();
+    auto saved = x.file.has_other_owner() ? x.file.read() : std::nullopt;
+    return saved ? std::optional{saved->position.read_ms()} : std::nullopt;
+  };
+  auto result = compare_tables(x, hooks);
+  verified_ = result;
+  auto text = with_count(result.compared, "item") + " compared, "
+              + std::to_string(result.different) + " different";
+  if (result.changing > 0)
+    text += ", " + std::to_string(result.changing)
+            + " written too often to compare";
+  if (result.different == 0)
+    return x.say("verified: " + text);
+  auto may_lag = !x.state.stream_arn.empty()
+                 && x.state.reached == copy_step::following
+                 && !hooks.applied_until_ms();
+  throw table_error{
+    "the tables differ: " + text
+      + (may_lag
+           ? "; if the source was written since the copy, run --verify "
+             "while --follow runs"
+           : "; check that nothing else writes to the target. Write these "
+             "items again in the source, or copy the table again"),
+    exits::drift};
+}
+
+std::string table_copy::follow() {
+  auto& x = context_;
+  change_replay replay{x};
+  x.say("following the source's changes; stop its writers and run --finish to "
+        "switch");
+  if (x.opts.verifies)
+    verify(&replay);
+  while (!x.file.is_handover_requested())
+    replay.follow();
+  replay.save();
+  return totals() + "; --finish has taken over";
+}
+
+void table_copy::finish() {
+  auto& x = context_;
+  change_replay replay{x};
+  std::chrono::seconds quiet{x.opts.quiet_s};
+  replay.drain(quiet);
+  if (x.opts.verifies) {
+    verify(&replay);
+    // A writer that was overlooked has had time to show itself.
+    replay.drain(std::chrono::seconds{1});
+  }
+  check_source_stream(x);
+}
+
+void table_copy::hand_over_to_applications() {
+  activate_target(context_);
+  context_.state.reached = copy_step::finished;
+  context_.file.write(context_.state);
+}
+
+std::string table_copy::run() {
+  auto& x = context_;
+  x.definition = x.source.describe();
+  if (only_compares()) {
+    verify(nullptr);
+    return "the tables are equal";
+  }
+  own_state_file();
+  if (auto saved = x.file.read()) {
+    x.state = *saved;
+    check_resumed_copy(x);
+  } else {
+    begin_copy(x);
+  }
+  if (x.state.reached == copy_step::finished) {
+    if (!x.opts.finishes)
+      throw table_error{
+        "the copy in '" + x.file.path()
+          + "' is finished, and applications may have written "
+            "to the target; delete that file to begin a new copy",
+        exits::rejected};
+    x.say("the copy was finished earlier; later changes of the source are not "
+          "applied");
+    if (x.opts.verifies)
+      verify(nullptr);
+    return totals() + "; " + target_is_ready;
+  }
+  if (x.state.reached == copy_step::copying) {
+    copy_items(x);
+    if (x.opts.follows || x.opts.finishes)
+      x.say(with_count(x.state.items, "item") + " copied");
+  }
+  if (x.opts.follows)
+    return follow();
+  if (x.opts.finishes) {
+    finish();
+    hand_over_to_applications();
+    return totals() + "; " + target_is_ready;
+  }
+  if (x.opts.is_changes_only)
+    change_replay{x}.drain(std::chrono::seconds{x.opts.quiet_s});
+  if (x.opts.verifies)
+    verify(nullptr);
+  if (!x.state.stream_arn.empty())
+    return totals()
+           + "; run --follow or --finish to apply later changes, and to enable "
+             "TTL and the stream";
+  hand_over_to_applications();
+  return with_count(x.state.items, "item")
+         + " copied; without a stream of new items, the target lacks any later "
+           "changes";
+}
+
+void table_copy::print_json(const std::string& error) const {
+  const auto& state = context_.state;
+  ddb::json_writer out;
+  auto count = [&out](const char* name, uint64_t value) {
+    out.name(name).integer(static_cast<int64_t>(value));
+  };
+  out.begin_object();
+  count("copied", state.items);
+  count("changes", state.changes);
+  out.name("finished")
+    .boolean(error.empty() && state.reached == copy_step::finished);
+  if (verified_) {
+    out.name("verified").begin_object();
+    count("compared", verified_->compared);
+    count("different", verified_->different);
+    count("changing", verified_->changing);
+    out.end_object();
+  }
+  out.name("state_file")
+    .string(context_.file.path())
+    .name("error")
+    .string(error);
+  out.name("seconds").real(context_.report.seconds());
+  print(out.end_object().take() + '\n');
+}
+
+table_error current_copy_error() {
+  if (was_interrupted())
+    return {"interrupted; repeat the command to resume", exits::unavailable};
+  try {
+    throw;
+  } catch (const table_error& error) {
+    if (error.error_type != trimmed_records)
+      return error;
+    return {std::string{error.what()}
+              + ". The target lacks those changes; delete the target table and "
+                "the state file to copy again",
+            error.exit_code};
+  } catch (const no_access_key& error) {
+    return {error.what(), exits::usage};
+  } catch (const backup_error& error) {
+    return {error.what(), exits::unavailable};
+  } catch (const ddb::api_error& error) {
+    return {"a response is malformed: " + error.text
+              + "; check that both endpoints serve the DynamoDB API",
+            exits::unavailable};
+  }
+}
+
+} // namespace
+
+int copy_table(const table_copy_arguments& opts) {
+  catch_interrupt();
+  std::optional<table_copy> copy;
+  std::string failure;
+  auto code = exits::done;
+  try {
+    auto result = copy.emplace(opts).run();
+    if (!opts.json)
+      print(result + '\n');
+  } catch (const std::runtime_error&) {
+    auto error = current_copy_error();
+    failure = error.what();
+    code = error.exit_code;
+    import_report{}.say("covey: copy-table: " + failure);
+  }
+  if (opts.json && copy)
+    copy->print_json(failure);
+  return code;
+}
+
+} // namespace covey::client
