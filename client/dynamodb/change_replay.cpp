@@ -62,39 +62,62 @@ void change_replay::follow() {
   });
 }
 
-bool change_replay::has_pending_records() {
+ddb::stream_end change_replay::read_stream_end() {
   auto& link = context_.source.link();
-  return !link.endpoint().is_aws
-         && ddb::has_pending_records(
-           link
-             .require("DescribeStream",
-                      ddb::pending_records_request(context_.state.stream_arn))
-             .text);
+  if (link.endpoint().is_aws)
+    return {};
+  auto request = ddb::stream_end_request(context_.state.stream_arn);
+  return ddb::parse_stream_end(link.require("DescribeStream", request).text);
+}
+
+bool change_replay::is_skipped(const ddb::shard_read& shard,
+                               const std::string& sequence) {
+  auto& link = context_.source.link();
+  auto response = link.call(
+    "GetShardIterator", ddb::record_iterator_request(context_.state.stream_arn,
+                                                     shard.shard, sequence));
+  if (response.ok())
+    response = link.call(
+      "GetRecords",
+      ddb::get_records_request(ddb::parse_shard_iterator(response.text), 1));
+  // The reader fails if it needed the record.
+  if (response.error_type == trimmed_records)
+    return true;
+  if (!response.ok())
+    throw error_of(link.endpoint(), "GetRecords", response);
+  auto page = ddb::parse_record_page(response.text, shard, 0, 0);
+  return page.records.empty() && page.advance.to.sequence == sequence;
+}
+
+bool change_replay::has_reached(const ddb::stream_end& end) {
+  auto shards = reader_.status().position.shards;
+  return std::all_of(end.last_sequences.begin(), end.last_sequences.end(),
+                     [this, &shards](const auto& last) {
+                       const auto& at = shards[last.first];
+                       return at.sequence.empty()
+                                ? is_skipped({last.first, at}, last.second)
+                                : !ddb::is_earlier_sequence(at.sequence,
+                                                            last.second);
+                     });
 }
 
 void change_replay::drain(std::chrono::seconds quiet) {
-  auto step_while
-    = [this](const std::function<bool()>& waits, const char* cause) {
-        while (waits()) {
-          step(replay_wait);
-          context_.show_progress([this, cause] {
-            return progress() + "; waiting for " + cause;
-          });
-        }
-      };
-  step_while(
-    [this] {
-      return has_pending_records();
-    },
-    "the source to add its last writes to the stream");
+  auto wait_for = [this](const char* cause) {
+    step(replay_wait);
+    context_.show_progress([this, cause] {
+      return progress() + "; waiting for " + cause;
+    });
+  };
+  // covey adds records after it has acknowledged their writes, and a replica
+  // that serves them may lag. Silence alone would prove nothing.
+  auto end = read_stream_end();
+  for (; end.has_pending_records; end = read_stream_end())
+    wait_for("the source to add its last writes to the stream");
   reader_.restart_quiet_time();
-  auto quiet_ms
-    = static_cast<uint64_t>(std::chrono::milliseconds{quiet}.count());
-  step_while(
-    [this, quiet_ms] {
-      return reader_.status().quiet_ms < quiet_ms;
-    },
-    "the source's writers to stop");
+  while (std::chrono::milliseconds{reader_.status().quiet_ms} < quiet)
+    wait_for("the source's writers to stop");
+  while (!has_reached(end))
+    wait_for("the source to serve its last records");
   save();
 }
 

@@ -26,7 +26,11 @@ public:
 
 private:
   std::string progress() const;
-  bool has_pending_records();
+  core::dynamodb::stream_end read_stream_end();
+  bool has_reached(const core::dynamodb::stream_end& end);
+  /// Whether the record is older than the first one that the copy needs.
+  bool is_skipped(const core::dynamodb::shard_read& shard,
+                  const std::string& sequence);
 
   copy_context& context_;
   copy_writer writer_;

@@ -133,14 +133,17 @@ void stream_reader::read_shard(dynamodb_connection& link,
   if (response.what == dynamodb_response::kind::refused
       && response.error_type != trimmed_records) {
     auto retries = options_.endpoint.retries();
+    auto wants_oldest = read.from.sequence.empty() && read.from.since_ms == 0
+                        && read.from.read_ms == 0;
     do {
       auto iterator = open_shard(link, read);
       response = iterator.empty()
                    ? dynamodb_response{dynamodb_response::kind::success,
                                        R"({"Records":[]})"}
                    : get_records(iterator);
-    } while (response.error_type == "ExpiredIteratorException" && !is_stopped_
-             && retries.pause());
+    } while ((response.error_type == "ExpiredIteratorException"
+              || (response.error_type == trimmed_records && wants_oldest))
+             && !is_stopped_ && retries.pause());
   }
   check("GetRecords", response, read.shard);
   auto result

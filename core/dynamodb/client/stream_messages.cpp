@@ -45,17 +45,43 @@ std::string parse_shard_page(std::string_view response, shard_listing& out) {
   return text_member(stream, "LastEvaluatedShardId");
 }
 
-std::string pending_records_request(std::string_view arn) {
+std::string stream_end_request(std::string_view arn) {
   json_writer out;
-  out.begin_object().name("StreamArn").string(arn).name("Limit").integer(1);
+  out.begin_object().name("StreamArn").string(arn);
   return out.name("CheckPendingRecords").boolean(true).end_object().take();
 }
 
-bool has_pending_records(std::string_view response) {
+stream_end parse_stream_end(std::string_view response) {
   json_document document;
-  auto flag = required_member(document.parse(response), "StreamDescription")
-                .find("HasPendingRecords");
-  return flag && flag->as_bool();
+  auto stream = required_member(document.parse(response), "StreamDescription");
+  auto flag = stream.find("HasPendingRecords");
+  stream_end result{flag && flag->as_bool()};
+  for_each_in(stream, "Shards", [&result](json_value x) {
+    auto last = text_member(x, "LatestSequenceNumber");
+    if (!last.empty()
+        && last
+             != text_member(required_member(x, "SequenceNumberRange"),
+                            "StartingSequenceNumber"))
+      result.last_sequences[text_member(x, "ShardId")] = last;
+  });
+  return result;
+}
+
+std::string record_iterator_request(std::string_view arn,
+                                    std::string_view shard,
+                                    std::string_view sequence) {
+  json_writer out;
+  out.begin_object()
+    .name("StreamArn")
+    .string(arn)
+    .name("ShardId")
+    .string(shard);
+  out.name("ShardIteratorType").string("AT_SEQUENCE_NUMBER");
+  return out.name("SequenceNumber").string(sequence).end_object().take();
+}
+
+bool is_earlier_sequence(std::string_view x, std::string_view y) {
+  return std::pair{x.size(), x} < std::pair{y.size(), y};
 }
 
 std::string shard_iterator_request(std::string_view arn, std::string_view shard,
@@ -67,7 +93,10 @@ std::string shard_iterator_request(std::string_view arn, std::string_view shard,
   if (!sequence.empty())
     out.string("AFTER_SEQUENCE_NUMBER").name("SequenceNumber").string(sequence);
   else if (time_ms != 0)
-    out.string("AT_TIMESTAMP").name("Timestamp").timestamp(time_ms);
+    // Rounded as the times of records are, so that both select the same ones.
+    out.string("AT_TIMESTAMP")
+      .name("Timestamp")
+      .timestamp(time_ms - time_ms % date_resolution_ms);
   else
     out.string("TRIM_HORIZON");
   return out.end_object().take();

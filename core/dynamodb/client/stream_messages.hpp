@@ -31,11 +31,24 @@ std::string describe_stream_request(std::string_view arn,
 /// begins, or an empty text.
 std::string parse_shard_page(std::string_view response, shard_listing& out);
 
-/// Of DescribeStream. Asks covey whether acknowledged writes have not reached
-/// their shards yet.
-std::string pending_records_request(std::string_view arn);
-/// False for other servers.
-bool has_pending_records(std::string_view response);
+/// Where a stream of covey ends. Other servers cannot tell, and have no shards
+/// here.
+struct stream_end {
+  /// Acknowledged writes have not reached their shards yet.
+  bool has_pending_records = false;
+  /// By shard ID, of the shards that have ever had a record.
+  std::map<std::string, std::string> last_sequences{};
+};
+
+/// Of DescribeStream.
+std::string stream_end_request(std::string_view arn);
+stream_end parse_stream_end(std::string_view response);
+/// Of GetShardIterator: begins with the record that has the sequence number.
+std::string record_iterator_request(std::string_view arn,
+                                    std::string_view shard,
+                                    std::string_view sequence);
+/// Compares decimal numbers of any length.
+bool is_earlier_sequence(std::string_view x, std::string_view y);
 
 /// Begins after `sequence` if there is one, otherwise at `time_ms` unless that
 /// is 0, and otherwise at the oldest record.
