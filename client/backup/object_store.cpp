@@ -94,8 +94,8 @@ public:
     if (!lock_)
       fail("open", folder, kind::usage);
     if (::flock(::fileno(lock_.get()), LOCK_EX | LOCK_NB) != 0)
-      throw backup_error{"another 'covey backup' is writing to '" + path_of()
-                         + "'"};
+      throw backup_error{"another 'covey backup' or export is writing to '"
+                         + path_of() + "'"};
     return true;
   }
 

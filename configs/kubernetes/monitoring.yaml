@@ -457,6 +457,19 @@ spec:
         for: 15m
         labels:
           severity: ticket
+      - alert: CoveyStreamTrimmed
+        annotations:
+          action: A reader that is behind gets TrimmedDataAccessException. Raise dynamodb.stream-budget-mb
+            with 'covey settings', or the table's tags covey:stream-mb and covey:stream-retention-s.
+          runbook: docs/how-to/dynamodb.md#size-a-stream
+          summary: The stream of {{ or $labels.table "a deleted table" }} in {{ $labels.keyspace
+            }} has lost records before 24 hours
+        expr: |-
+          max by (cluster, keyspace, table) (
+            (covey_table_stream_trimmed > 0 or on (job, instance, keyspace) covey_keyspace_stream_trimmed > 0)
+            * on (job, instance) group_left (cluster) covey_node_info)
+        labels:
+          severity: ticket
       - alert: CoveyTriggerBehind
         annotations:
           action: Read its error in the console, or the log of the service that runs 'covey

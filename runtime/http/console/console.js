@@ -251,15 +251,16 @@ function show_keyspaces(cluster) {
 
 function show_tables(cluster, top) {
   const max_rows = 20;
-  const is_limited = x => x.usage.over_quota || x.usage.throttled;
+  const is_limited = x => x.usage.over_quota || x.usage.throttled || x.usage.stream_trimmed;
   // The last minute also finds a table whose requests are few but slow, or come in bursts.
   const execution_us = x => top.tables.find(row => row.table === x.name && row.keyspace === x.keyspace)?.execution_us ?? 0;
   const busiest_first = (x, y) => execution_us(y) - execution_us(x) || y.usage.requests_per_second - x.usage.requests_per_second;
   const all = cluster.keyspaces.flatMap(({name, tables = []}) => tables.map(x => ({...x, keyspace: name})));
   const shown = all.filter(x => passes("table-filter", [x.name, x.keyspace]))
     .sort((x, y) => is_limited(y) - is_limited(x) || busiest_first(x, y) || largest_first(x, y)).slice(0, max_rows);
-  fill("tables", [["Table", name_with_state], ["Keyspace", x => short_name(x.keyspace)], ...usage_columns("Items")], shown, "No table matches.");
-  at("table-count").textContent = `${shown.length} of ${plural(all.length, "table")}, the busiest first. Sizes include indexes and streams.`;
+  fill("tables", [["Table", name_with_state], ["Keyspace", x => short_name(x.keyspace)], ...usage_columns("Items"),
+    ["Streams", x => span("", x.usage.stream_trimmed ? span("badge warning", "trimmed") : "", " ", bytes(x.usage.stream_bytes)), "number"]], shown, "No table matches.");
+  at("table-count").textContent = `${shown.length} of ${plural(all.length, "table")}, the busiest first. Sizes include indexes, but not streams.`;
   at("table-count").parentElement.hidden = !all.length;
 }
 

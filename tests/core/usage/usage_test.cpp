@@ -371,6 +371,28 @@ CAF_TEST(tables have totals although older members do not report them) {
   CAF_CHECK_EQUAL(held.update({9, 900}, 1000).tables.size(), 1U);
 }
 
+CAF_TEST(only an ordered keyspace leaves streams out of its total) {
+  auto x = make_epoch(1);
+  auto& ks = x.keyspaces[0];
+  ks.policy = conflict_policy::linearizable;
+  ks.partitions = 1;
+  keyspace_usage row{keyspace_id("a")};
+  // The second table has been deleted.
+  row.data.partitions
+    = {{0, 9, 900, {{{1, 2, 30, "Orders", {}, 500}, {2, 0, 0, "", {}, 300}}}}};
+  row.is_stream_trimmed = row.table_rates[1].is_stream_trimmed = true;
+  usage_collector collector;
+  for (uint64_t now_ms : {0, 2000})
+    collector.add(0, decode_usage(encode_usage({row})).value(), now_ms);
+  CAF_CHECK_EQUAL(collector.totals(x, 2000)->front().data.bytes, 900U);
+  ks.layout.is_ordered = true;
+  auto total
+    = decode_usage(encode_usage(collector.totals(x, 2000).value()))->front();
+  CAF_CHECK(total.data.bytes == 100 && total.data.stream_bytes == 800);
+  CAF_CHECK_EQUAL(total.data.tables.at(0).stream_bytes, 500U);
+  CAF_CHECK(total.is_stream_trimmed && total.table_rates[1].is_stream_trimmed);
+}
+
 CAF_TEST(a report of the last release counts a table as its items) {
   keyspace_usage row;
   row.data.tables = {{1, 2, 30, "Orders", {{0, 2, 10}, {4, 1, 5}}}};
@@ -379,8 +401,8 @@ CAF_TEST(a report of the last release counts a table as its items) {
     return decode_usage(report).value().at(0).data.tables.at(0).parts;
   };
   CAF_CHECK_EQUAL(parts_in(bytes).at(1).bytes, 5U);
-  // Without the claims and the parts.
-  auto old = parts_in(bytes.substr(0, bytes.size() - 8));
+  // Without the claims, the parts and the streams.
+  auto old = parts_in(bytes.substr(0, bytes.size() - 10));
   CAF_CHECK(old.size() == 1 && old[0].items == 2 && old[0].bytes == 30);
 }
 
