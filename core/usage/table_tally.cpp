@@ -176,13 +176,14 @@ void table_tally::add_to_part(uint32_t table, uint32_t part, part_sums change) {
     parts.erase(part);
 }
 
-table_tally::stream_size table_tally::entry::own_streams(uint64_t own) const {
-  auto all = static_cast<uint64_t>(std::min(stream_heads, heads));
-  auto others = static_cast<uint64_t>(heads) - all;
+table_tally::stream_size table_tally::own_streams(const entry& x,
+                                                  uint64_t own) {
+  auto all = static_cast<uint64_t>(std::min(x.stream_heads, x.heads));
+  auto others = static_cast<uint64_t>(x.heads) - all;
   if (own <= others)
     return {};
   return {own - others,
-          share_of(static_cast<uint64_t>(stream_bytes), own - others, all)};
+          share_of(static_cast<uint64_t>(x.stream_bytes), own - others, all)};
 }
 
 table_tally::stream_size table_tally::size_of_streams(uint64_t keys) const {
@@ -190,7 +191,7 @@ table_tally::stream_size table_tally::size_of_streams(uint64_t keys) const {
   for (const auto& [id, x] : tables_) {
     auto own = std::min(static_cast<uint64_t>(x.heads), keys);
     keys -= own;
-    auto streams = x.own_streams(own);
+    auto streams = own_streams(x, own);
     result.heads += streams.heads;
     result.bytes += streams.bytes;
   }
@@ -204,9 +205,9 @@ std::vector<table_size> table_tally::sizes(uint64_t keys) const {
     auto heads = static_cast<uint64_t>(x.heads);
     auto own = std::min(heads, keys);
     keys -= own;
-    auto streams = x.own_streams(own);
+    auto streams = own_streams(x, own);
     own -= streams.heads;
-    heads -= x.own_streams(heads).heads;
+    heads -= own_streams(x, heads).heads;
     auto own_share = [own, heads](int64_t sum) {
       return own == 0 || sum < 0
                ? 0

@@ -52,11 +52,10 @@ private:
     /// The part of `heads` and `bytes` that belongs to streams.
     int64_t stream_heads = 0;
     int64_t stream_bytes = 0;
-
-    /// If `own` of the table's keys count. Its streams sort after its items.
-    stream_size own_streams(uint64_t own) const;
   };
 
+  /// If `own` of the table's keys count. Its streams sort after its items.
+  static stream_size own_streams(const entry& x, uint64_t own);
   void add(uint32_t table, const entry& change);
   void add_to_part(uint32_t table, uint32_t part, part_sums change);
 

@@ -312,11 +312,11 @@ CAF_TEST(a report survives its encoding and may lack the garbage) {
   CAF_CHECK_EQUAL(encode_usage(decode_usage(bytes).value_or(usage_list{})),
                   bytes);
   // Release 0.4.0 does not send the garbage and the three lists of tables, and
-  // 0.5.0 not the claims.
+  // 0.5.0 not the claims and the streams.
   for (size_t size = 0; size < bytes.size(); ++size)
     CAF_CHECK_EQUAL(decode_usage(bytes.substr(0, size)).has_value(),
-                    size == bytes.size() - 5 || size == bytes.size() - 4
-                      || size == bytes.size() - 1);
+                    size == bytes.size() - 6 || size == bytes.size() - 5
+                      || size == bytes.size() - 2 || size == bytes.size() - 1);
 }
 
 CAF_TEST(a split leaves its source the lowest keys of its tables) {
