@@ -10,6 +10,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import threading
@@ -35,11 +36,15 @@ def item(number: int) -> dict[str, Any]:
 def run(*arguments: object) -> tuple[float, float]:
     """Returns the seconds and the peak memory in MiB."""
     began = time.monotonic()
-    command = ["/usr/bin/time", "-f", "%M", COVEY, *map(str, arguments)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise SystemExit(done.stderr)
-    return time.monotonic() - began, int(done.stderr.split()[-1]) / 1024
+    peak_kib = 0
+    with subprocess.Popen([COVEY, *map(str, arguments)], stdout=subprocess.DEVNULL) as process:
+        while process.poll() is None:
+            status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+            peak_kib = max([peak_kib, *map(int, re.findall(r"VmHWM:\s*(\d+)", status))])
+            time.sleep(0.02)
+    if process.returncode != 0:
+        raise SystemExit(f"covey {arguments[0]} has failed")
+    return time.monotonic() - began, peak_kib / 1024
 
 
 def pause_of_switch(source: Connection, name: str, copy: list[Any], state: pathlib.Path) -> float:
