@@ -70,7 +70,7 @@ ddb::stream_end change_replay::read_stream_end() {
   return ddb::parse_stream_end(link.require("DescribeStream", request).text);
 }
 
-bool change_replay::is_skipped(const ddb::shard_read& shard,
+bool change_replay::is_skipped(const ddb::shard_request& shard,
                                const std::string& sequence) {
   auto& link = context_.source.link();
   auto response = link.call(

@@ -29,7 +29,7 @@ private:
   core::dynamodb::stream_end read_stream_end();
   bool has_reached(const core::dynamodb::stream_end& end);
   /// Whether the record is older than the first one that the copy needs.
-  bool is_skipped(const core::dynamodb::shard_read& shard,
+  bool is_skipped(const core::dynamodb::shard_request& shard,
                   const std::string& sequence);
 
   copy_context& context_;

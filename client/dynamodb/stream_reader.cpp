@@ -87,7 +87,7 @@ void stream_reader::list_shards(dynamodb_connection& link,
 }
 
 std::string stream_reader::open_shard(dynamodb_connection& link,
-                                      const ddb::shard_read& read) const {
+                                      const ddb::shard_request& read) const {
   const auto& from = read.from;
   auto open_at = [this, &link, &read](uint64_t time_ms) {
     return link.call("GetShardIterator",
@@ -118,7 +118,7 @@ std::string stream_reader::open_shard(dynamodb_connection& link,
 
 void stream_reader::read_shard(dynamodb_connection& link,
                                std::unique_lock<std::mutex>& lock,
-                               ddb::shard_read read) {
+                               ddb::shard_request read) {
   ++pages_;
   auto started_ms = started_ms_;
   lock.unlock();

@@ -114,7 +114,7 @@ bool shard_tracker::is_readable(const open_shard& x) const {
   return x.is_listed && !x.is_busy && open_.count(x.parent) == 0;
 }
 
-std::optional<shard_read> shard_tracker::begin_read(uint64_t now_ms) {
+std::optional<shard_request> shard_tracker::begin_read(uint64_t now_ms) {
   auto next = open_.end();
   for (auto i = open_.begin(); i != open_.end(); ++i)
     if (i->second.due_ms <= now_ms && is_readable(i->second)
@@ -124,7 +124,7 @@ std::optional<shard_read> shard_tracker::begin_read(uint64_t now_ms) {
     return std::nullopt;
   next->second.is_busy = true;
   next->second.requested_ms = now_ms;
-  return shard_read{next->first, position_.shards.at(next->first)};
+  return shard_request{next->first, position_.shards.at(next->first)};
 }
 
 void shard_tracker::finish_shard(const std::string& id, uint64_t now_ms) {

@@ -11,7 +11,7 @@
 namespace covey::core::dynamodb {
 
 /// Times in positions are dates by the endpoint's clock.
-struct shard_position {
+struct shard_checkpoint {
   /// Of the last record that was handled. Empty if there is none.
   std::string sequence{};
   /// Leading records that are older than this are skipped. 0: none.
@@ -30,7 +30,7 @@ struct stream_position {
   /// Where to begin if `shards` is empty. 0: at the oldest record.
   uint64_t since_ms = 0;
   /// By shard ID.
-  std::map<std::string, shard_position> shards{};
+  std::map<std::string, shard_checkpoint> shards{};
 
   /// The records of all shards up to this time have been handled. 0: unknown.
   uint64_t read_ms() const;
@@ -52,9 +52,9 @@ struct shard_listing {
   uint64_t date_ms = 0;
 };
 
-struct shard_read {
+struct shard_request {
   std::string shard;
-  shard_position from{};
+  shard_checkpoint from{};
 };
 
 /// A page that has been handled.
@@ -70,7 +70,7 @@ struct shard_advance {
 
   std::string shard;
   kind what = kind::empty;
-  shard_position to{};
+  shard_checkpoint to{};
   /// Of the response, by the endpoint's clock.
   uint64_t date_ms = 0;
 };
@@ -97,7 +97,7 @@ public:
   std::optional<std::string> end_listing(const shard_listing& x,
                                          uint64_t now_ms);
   /// The shard that has waited longest, if one is due.
-  std::optional<shard_read> begin_read(uint64_t now_ms);
+  std::optional<shard_request> begin_read(uint64_t now_ms);
   void end_read(const shard_advance& x, uint64_t now_ms);
   /// When the next read or listing is due, unless another ends before.
   uint64_t next_due_ms() const;

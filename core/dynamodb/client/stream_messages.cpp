@@ -113,8 +113,9 @@ std::string get_records_request(std::string_view iterator, uint32_t limit) {
   return out.name("Limit").integer(limit).end_object().take();
 }
 
-record_page parse_record_page(std::string_view response, const shard_read& read,
-                              uint64_t date_ms, uint64_t started_ms) {
+record_page parse_record_page(std::string_view response,
+                              const shard_request& read, uint64_t date_ms,
+                              uint64_t started_ms) {
   using kind = shard_advance::kind;
   record_page result{{}, {read.shard, kind::empty, read.from, date_ms}};
   auto& to = result.advance.to;

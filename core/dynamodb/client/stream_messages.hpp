@@ -60,7 +60,8 @@ std::string parse_shard_iterator(std::string_view response);
 std::string get_records_request(std::string_view iterator, uint32_t limit);
 /// `date_ms` is that of the response, and `started_ms` that of the reader's
 /// start.
-record_page parse_record_page(std::string_view response, const shard_read& read,
-                              uint64_t date_ms, uint64_t started_ms);
+record_page parse_record_page(std::string_view response,
+                              const shard_request& read, uint64_t date_ms,
+                              uint64_t started_ms);
 
 } // namespace covey::core::dynamodb
