@@ -26,7 +26,7 @@ KEYS = {
                              {"AttributeName": "n", "AttributeType": "N"}],
     "BillingMode": "PAY_PER_REQUEST",
 }
-EVERY_TYPE = {
+EVERY_TYPE: dict[str, Any] = {
     "text": {"S": 'é "quoted"\n\U0001f600'},
     "decimal": {"N": "-1234567890123456789012345678901234567.8"},
     "binary": {"B": "AP8="},
