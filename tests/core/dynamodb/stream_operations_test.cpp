@@ -324,6 +324,44 @@ CAF_TEST(an iterator at a time begins with the first record from then on) {
                     "ValidationException");
 }
 
+CAF_TEST(records with earlier times do not hide a record from its time) {
+  pass(60'000);
+  put("a");
+  auto time_ms = store.date_ms();
+  put("b");
+  store.keys.clock_ms -= 30'000;
+  for (const auto* key : {"c", "d", "e", "f"})
+    put(key);
+  CAF_CHECK_EQUAL(keys(iterator_at(time_ms)), "bcdef");
+}
+
+CAF_TEST(a poll takes one call and a cut off replica can serve it) {
+  using store_type = covey::core::test::memory_store;
+  put("a");
+  auto oldest = iterator("TRIM_HORIZON");
+  auto latest = iterator("LATEST");
+  int calls = 0;
+  auto fault = store_type::fault::none;
+  store.drop_pending();
+  store.inject = [&calls, &fault](const store_type::calls&) {
+    ++calls;
+    return fault;
+  };
+  CAF_CHECK_EQUAL(keys(oldest), "a");
+  CAF_CHECK_EQUAL(keys(latest), "");
+  CAF_CHECK_EQUAL(calls, 2);
+  store.replica = store.keys.sides.begin()->second.stored;
+  put("b");
+  // This position is beyond the replica's records.
+  auto ahead = iterator("LATEST");
+  put("c");
+  CAF_CHECK_EQUAL(keys(ahead), "c");
+  fault = store_type::fault::loses_request;
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "a");
+  CAF_CHECK_EQUAL(keys(latest), "");
+  store.inject = nullptr;
+}
+
 CAF_TEST(a position fails exactly if a record that it wants was trimmed) {
   const std::string trimmed = "TrimmedDataAccessException";
   std::vector<uint64_t> times;
