@@ -61,31 +61,6 @@ void walk_tables(api_exchange& x, std::string key,
             with_reply(x.guard(on_reply), walk->on_failure));
 }
 
-void collect_stream_tables(api_exchange& x, const std::string& name,
-                           bool may_be_stale,
-                           std::function<void(std::vector<table_ptr>)> done) {
-  auto tables = std::make_shared<std::vector<table_ptr>>();
-  auto visit = [tables](table_record& table) {
-    if (tables->size() == max_stream_tables)
-      throw api_error{"LimitExceededException",
-                      "Too many tables have had a stream in the last 24 hours; "
-                      "name a table"};
-    std::string{}.swap(table.settings);
-    tables->push_back(std::make_shared<const table_record>(std::move(table)));
-    return true;
-  };
-  auto finish = [tables, done = std::move(done)] {
-    std::sort(tables->begin(), tables->end(), [](const auto& a, const auto& b) {
-      return a->schema.id < b->schema.id;
-    });
-    done(std::move(*tables));
-  };
-  auto keys = keys_with_prefix(stream_tables_prefix(name));
-  walk_tables(x, keys.first,
-              std::make_shared<const table_walk>(table_walk{
-                keys.end, visit, finish, end_on_failure(x), may_be_stale}));
-}
-
 /// Only the first call of the result, or of a copy, calls `f`.
 std::function<void()> only_once(std::function<void()> f) {
   return [next = std::make_shared<std::function<void()>>(std::move(f))] {
@@ -204,22 +179,26 @@ void list_table_names(
 
 void list_stream_tables(api_exchange& x, const std::string& name,
                         std::function<void(std::vector<table_ptr>)> done) {
-  collect_stream_tables(x, name, false, std::move(done));
-}
-
-void list_stream_tables_nearby(
-  api_exchange& x, const std::string& name,
-  const std::function<void(std::vector<table_ptr>)>& done) {
-  if (!x.parts().data.allows_stale_reads())
-    return list_stream_tables(x, name, done);
-  auto on_listed = [&x, name, done](std::vector<table_ptr> tables) {
-    auto known = x.parts().data.known_revision(name);
-    for (const auto& table : tables)
-      if (table->schema.id == known.table && table->revision < known.number)
-        return list_stream_tables(x, name, done);
-    done(std::move(tables));
+  auto tables = std::make_shared<std::vector<table_ptr>>();
+  auto visit = [tables](table_record& table) {
+    if (tables->size() == max_stream_tables)
+      throw api_error{"LimitExceededException",
+                      "Too many tables have had a stream in the last 24 hours; "
+                      "name a table"};
+    std::string{}.swap(table.settings);
+    tables->push_back(std::make_shared<const table_record>(std::move(table)));
+    return true;
   };
-  collect_stream_tables(x, name, true, on_listed);
+  auto finish = [tables, done = std::move(done)] {
+    std::sort(tables->begin(), tables->end(), [](const auto& a, const auto& b) {
+      return a->schema.id < b->schema.id;
+    });
+    done(std::move(*tables));
+  };
+  auto keys = keys_with_prefix(stream_tables_prefix(name));
+  walk_tables(x, keys.first,
+              std::make_shared<const table_walk>(
+                table_walk{keys.end, visit, finish, end_on_failure(x)}));
 }
 
 void create_table(api_exchange& x, table_record wanted, table_handler done) {

@@ -36,13 +36,6 @@ void list_table_names(
 void list_stream_tables(api_exchange& x, const std::string& name,
                         std::function<void(std::vector<table_ptr>)> done);
 
-/// The same from a nearby replica, if the keyspace allows stale reads. It may
-/// lack the newest table of this name, or its newest stream, but a table that
-/// it has is no older than this node has seen it.
-void list_stream_tables_nearby(
-  api_exchange& x, const std::string& name,
-  const std::function<void(std::vector<table_ptr>)>& done);
-
 /// `wanted` has a name, a schema and settings. The table is usable when `done`
 /// is called. Fails with a ResourceInUseException or LimitExceededException, or
 /// with a ValidationException if another region has the name.
