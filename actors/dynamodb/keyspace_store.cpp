@@ -76,6 +76,10 @@ bool keyspace_store::allows_stale_reads() const {
   return ks != nullptr && core::staleness_limit_ms(host_.view(), *ks) != 0;
 }
 
+bool keyspace_store::has_data_centre(const std::string& name) const {
+  return core::dynamodb::has_data_centre(host_.view().epoch(), name);
+}
+
 uint64_t keyspace_store::recovery_era() const {
   const auto* ks = usable_keyspace();
   return ks != nullptr ? ks->recovery_era : 0;
