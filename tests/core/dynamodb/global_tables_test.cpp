@@ -373,6 +373,13 @@ CAF_TEST(a region returns from its own key to the default) {
   CAF_CHECK(!describe("items").contains("SSEDescription"));
 }
 
+CAF_TEST(the key of a replica needs encrypted disks) {
+  store.is_encrypted = false;
+  auto create = request("Create", {"west"});
+  create["ReplicaUpdates"][0]["Create"]["KMSMasterKeyId"] = "arn:key";
+  CAF_CHECK(is_refused(create, "dynamodb.encrypted-disks"));
+}
+
 CAF_TEST(a key belongs to the region that sets it) {
   ok("UpdateTable", request("Create", {"west"}));
   auto table = update("items", R"({"SSESpecification": {

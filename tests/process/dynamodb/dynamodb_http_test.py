@@ -2,6 +2,8 @@
 
 import contextlib
 import email.utils
+import gzip
+import json
 import re
 import ssl
 import time
@@ -163,6 +165,23 @@ class HttpTest(DynamoDBCase):
             head("ListTables", CHUNKED) + b"1\r\n{\r\n%x\r\n" % MAX_BODY_BYTES,
         ):
             self.assertEqual(self.client().send(start).status, 413)
+
+    def test_a_compressed_body_may_have_16_mb_when_inflated(self) -> None:
+        client = self.client()
+
+        def send(body: bytes, encoding: str = "gzip") -> Response:
+            return client.send(request("UpdateItem", body, f"Content-Encoding: {encoding}"))
+
+        text = json.dumps(increment("compressed")).encode()
+        packed = gzip.compress(text)
+        self.assertEqual(count_in(send(packed)), 1)
+        self.assertEqual(count_in(send(zlib.compress(text), "deflate")), 2)
+        self.assertEqual(count_in(send(gzip.compress(text[:9]) + gzip.compress(text[9:]))), 3)
+        for damaged in b"", text, packed[:-1], packed + b"x":
+            self.check_error(send(damaged), 400, "SerializationException")
+        larger = gzip.compress(text.ljust(MAX_BODY_BYTES + 1))
+        self.check_error(send(larger), 413, "RequestEntityTooLargeException")
+        self.assertEqual(count_in(send(gzip.compress(text.ljust(MAX_BODY_BYTES)))), 4)
 
     def test_large_headers_are_refused(self) -> None:
         client = self.client()

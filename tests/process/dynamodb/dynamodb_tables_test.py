@@ -1,4 +1,4 @@
-"""The usage and quotas of tables, requests from browsers, and reported encryption."""
+"""The usage and quotas of tables, requests from browsers, encryption, and transactions."""
 
 import json
 import unittest
@@ -9,6 +9,7 @@ from tests.harness.dynamodb import (
     TABLES, WAIT_SECONDS, DynamoDBCase, dynamodb_cluster, head, request, start_serving)
 
 ORIGIN = "https://shop.example"
+ORIGINS = ORIGIN + ",https://*.preview.example"
 ALLOWED = "Access-Control-Allow-Origin"
 
 
@@ -19,7 +20,7 @@ def key(number):
 class TablesTest(DynamoDBCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = dynamodb_cluster(3, TABLES, {"dynamodb.allowed-origins": ORIGIN})
+        cls.cluster = dynamodb_cluster(3, TABLES, {"dynamodb.allowed-origins": ORIGINS})
         cls.cluster["n3"].knobs["dynamodb.encrypted-disks"] = "true"
         cls.addClassCleanup(cls.cluster.close)
         cls.shared = [cls.cluster]
@@ -106,6 +107,8 @@ class TablesTest(DynamoDBCase):
         x = preflight(ORIGIN)
         self.assertEqual((x.status, x.headers[ALLOWED]), (200, ORIGIN))
         self.assertEqual(x.headers["Access-Control-Allow-Headers"], "authorization,x-amz-target")
+        preview = "https://a.preview.example"
+        self.assertEqual(preflight(preview).headers[ALLOWED], preview)
         origin = f"Origin: {ORIGIN}"
         for status, text in ((200, request("ListTables", {}, origin)),
                              (400, request("GetItem", {}, origin)),
@@ -121,11 +124,36 @@ class TablesTest(DynamoDBCase):
         self.assertNotEqual(outcome.code, 0)
         self.assertIn("is not an origin", outcome.err)
 
-    def test_encryption_is_reported_only_if_the_operator_declares_it(self):
-        self.create("Secret", SSESpecification={"Enabled": True})
-        for name in "n2", "n3":
-            reply = self.connect(self.cluster[name]).call("DescribeTable", TableName="Secret")
-            self.assertEqual("SSEDescription" in reply["Table"], name == "n3")
+    def test_encryption_is_refused_unless_the_operator_declares_it(self):
+        wanted = {"SSESpecification": {"Enabled": True}}
+        self.assertRaisesRegex(AssertionError, "encrypted-disks", self.create, "Secret", **wanted)
+        self.create("Secret", SSESpecification={"Enabled": False})
+        response = self.client.send(request("UpdateTable", {"TableName": "Secret"} | wanted))
+        self.assertIn("encrypted-disks", response.json()["message"])
+        reply = self.connect(self.cluster["n3"]).call("UpdateTable", TableName="Secret", **wanted)
+        self.assertEqual(reply["TableDescription"]["SSEDescription"]["Status"], "ENABLED")
+
+    def test_a_transaction_ignores_spare_placeholders_only_without_an_expression(self):
+        self.create("Spare")
+        spare = {"TableName": "Spare", "ExpressionAttributeNames": {"#k": "id"}}
+        values = {"ExpressionAttributeValues": {":v": {"S": "a"}}}
+        self.client.call("TransactWriteItems", TransactItems=[
+            {"Put": spare | values | {"Item": key(1)}},
+            {"Delete": spare | values | {"Key": key(2)}}])
+        get = spare | {"Key": key(1)}
+        reply = self.client.call("TransactGetItems", TransactItems=[{"Get": get}])
+        self.assertEqual(reply["Responses"], [{"Item": key(1)}])
+        unused = {"TransactItems": [{"Get": get | {"ProjectionExpression": "id"}}]}
+        for text in request("GetItem", get), request("TransactGetItems", unused):
+            self.assertEqual(self.client.send(text).error(), "ValidationException")
+
+    def test_only_a_transaction_omits_an_item_without_the_projected_attributes(self):
+        self.create("Sparse")
+        self.assertIsNone(self.put("Sparse", 1))
+        get = {"TableName": "Sparse", "Key": key(1), "ProjectionExpression": "absent"}
+        self.assertEqual(self.client.call("GetItem", ConsistentRead=True, **get), {"Item": {}})
+        reply = self.client.call("TransactGetItems", TransactItems=[{"Get": get}])
+        self.assertEqual(reply["Responses"], [{}])
 
 
 if __name__ == "__main__":
