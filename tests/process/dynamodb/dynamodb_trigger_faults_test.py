@@ -1,6 +1,7 @@
 """A Lambda handler gets every record through `covey trigger`, while nodes and triggers die."""
 
 import collections
+import contextlib
 import functools
 import itertools
 import json
@@ -18,12 +19,15 @@ from tests.harness.dynamodb_sdk import (
     Worker,
     create_table,
     definitions,
+    key_schema,
+    plain,
     scan,
     stop_workers,
     tags,
     typed,
 )
 from tests.harness.loopback import isolate
+from tests.harness.mock_dynamodb import MockDynamoDB, Relay
 from tests.harness.triggers import STREAM, Function, Trigger
 
 ORDERS = [f"order{i}" for i in range(10)]
@@ -145,6 +149,57 @@ class TriggerFaultsTest(SdkCase):
         holder.process.send_signal(signal.SIGCONT)
         holder.wait_for(lambda: holder.output().count("lost the lease") > losses, "it steps down")
         self.wait_for_deliveries(copies)
+
+
+class MockWithCheckpoints(Relay):
+    """The mock has no conditional writes, so a node keeps the checkpoints."""
+
+    def __init__(self, mock: MockDynamoDB, node_url: str) -> None:
+        self.mock = mock
+        super().__init__(node_url)
+
+    def serve(self, operation: str, text: bytes, headers: Any) -> Any:
+        is_for_node = json.loads(text).get("TableName") == "covey-triggers"
+        if is_for_node or operation == "CoveyReportTrigger":
+            return super().serve(operation, text, headers)
+        return self.mock.serve(operation, text, headers)
+
+
+class RolloverTest(SdkCase):
+    def test_items_keep_their_order_while_shards_split_and_the_trigger_dies(self) -> None:
+        cluster = self.start_dynamodb(1)
+        mock = self.enterContext(contextlib.closing(MockDynamoDB()))
+        mock.shard_records = 30
+        endpoint = MockWithCheckpoints(mock, endpoint_of(cluster["n1"]))
+        self.addCleanup(endpoint.close)
+        keys = key_schema("id")
+        mock.call("CreateTable", TableName="Orders", KeySchema=keys, StreamSpecification=STREAM)
+        seen: list[tuple[str, int]] = []
+
+        def handle(event: Any, headers: Any) -> None:
+            if random.random() < 0.1:
+                raise TimeoutError
+            images = [plain(x["dynamodb"]["NewImage"]) for x in event["Records"]]
+            seen.extend((x["id"], int(x["version"])) for x in images)
+
+        function = Function(handle)
+        self.addCleanup(function.close)
+        function.start()
+        options = "--post", function.url, "--lease-s=3", "--concurrency=4", "--batch-size=7"
+        for last in 15, 30, 45:
+            for version, order in itertools.product(range(last - 15, last), ORDERS):
+                item = typed({"id": order, "version": version})
+                mock.call("PutItem", TableName="Orders", Item=item)
+            log = cluster.home / f"trigger{last}.log"
+            trigger = Trigger(log, "Orders", "--endpoint-url", endpoint.url, *options)
+            self.addCleanup(trigger.kill)
+            goal = len(ORDERS) * (last if last == 45 else last - 5)
+            trigger.wait_for(lambda: len(set(seen[:])) >= goal, f"{goal} records are delivered")
+            trigger.kill()
+        for order in ORDERS:
+            versions = [version for name, version in seen if name == order]
+            self.assertEqual([*dict.fromkeys(versions)], [*range(45)], order)
+        self.assertTrue(any(x.parent for x in mock.tables["Orders"].shards))
 
 
 if __name__ == "__main__":

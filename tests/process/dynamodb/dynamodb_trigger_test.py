@@ -317,25 +317,24 @@ class TriggerTest(SdkCase):
         self.own(cluster)
         cluster.start()
         authority = certificates.path("ca.crt")
-        with mock.patch.dict(os.environ, AWS_CA_BUNDLE=authority):
-            self.use(cluster)
-        self.put("a")
-        create_table(
-            self.db, "covey-triggers", ["trigger"], AttributeDefinitions=definitions(trigger="S")
-        )
-        self.done(cluster.covey("user", "add", "client", "--certificate", "--role", "admin"))
-        grants = f"--grant=dynamodb/{self.table}=read", "--grant=dynamodb/covey-triggers=write"
-        added = cluster.covey("user", "add", "mail", "--access-key", "--json", *grants)
-        key = json.loads(self.done(added))
+
+        def add_user(*arguments: str) -> dict[str, str]:
+            added = cluster.covey("user", "add", *arguments, "--access-key", "--json")
+            key = json.loads(self.done(added))
+            return {f"AWS_{x.upper()}": key[x] for x in ("access_key_id", "secret_access_key")}
+
+        admin = add_user("client", "--certificate", "--role=admin")
         self.done(cluster.covey("user", "enable"))
+        with mock.patch.dict(os.environ, admin, AWS_CA_BUNDLE=authority):
+            with mock.patch("boto3.DEFAULT_SESSION", None):
+                self.use(cluster)
+        self.put("a")
+        keys = definitions(trigger="S")
+        create_table(self.db, "covey-triggers", ["trigger"], AttributeDefinitions=keys)
+        grants = f"--grant=dynamodb/{self.table}=read", "--grant=dynamodb/covey-triggers=write"
         function = self.function()
         self.refused(self.command("--post", function.url, "--tls-ca", authority), REJECTED, "key")
-        trigger = self.start(
-            function,
-            AWS_ACCESS_KEY_ID=key["access_key_id"],
-            AWS_SECRET_ACCESS_KEY=key["secret_access_key"],
-            COVEY_TLS_CA=authority,
-        )
+        trigger = self.start(function, COVEY_TLS_CA=authority, **add_user("mail", *grants))
         self.wait_for_id(trigger, function, "a")
         trigger.stop()
         self.assertNotIn("warning", trigger.output())
