@@ -300,7 +300,7 @@ CAF_TEST(invalid actions are refused) {
          {request("Create", {""}), "regionName"},
          {request("Update", {"north"}), "was not found"},
          {request("Delete", {"north"}), "was not found"},
-         {request("Rename", {"north"}), "Exactly one action"},
+         {request("Rename", {"north"}), "Rename is not supported"},
          {request_for("items", R"({"ReplicaUpdates": []})"), "length"},
          {request("", {}, R"({"MultiRegionConsistency": "STRONG"})"), "Create"},
          {request("Create", {"north"},

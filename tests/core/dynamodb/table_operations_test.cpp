@@ -280,6 +280,7 @@ CAF_TEST(tags are replaced and removed and limited to fifty) {
       i < 50 ? "accepted" : "ValidationException");
   table["TagKeys"] = json::array({"k", "absent"});
   ok("UntagResource", table);
+  table.erase("TagKeys");
   CAF_CHECK_EQUAL(call("ListTagsOfResource", table)["Tags"].size(), 49u);
 }
 
