@@ -33,17 +33,25 @@ class CopyFaultsTest(CopyCase):
 
         self.target.before_reply = hold
         copier = self.start_copy(self.source, self.target, *options)
-        wait_until(lambda: reached.is_set() or copier.poll() is not None, 3 * WAIT_SECONDS,
-                   f"the copier calls {operation}")
-        self.assertTrue(reached.is_set(), copier.poll() is None or self.outcome(copier))
+
+        def wait_for_operation():
+            wait_until(lambda: reached.is_set() or copier.poll() is not None, 3 * WAIT_SECONDS,
+                       f"the copier calls {operation}")
+            self.assertTrue(reached.is_set(), copier.poll() is None or self.outcome(copier))
+
+        wait_for_operation()
         node.kill()
+        # Without its reply, the copier would find the other operations done and go on.
+        is_repeated = operation in ("BatchWriteItem", "Scan")
+        if not is_repeated:
+            copier.kill()
         killed.set()
-        # The copier must outlast the outage, and try again.
-        reached.clear()
         node.start()
+        reached.clear()
+        wait_until(node.is_ready, WAIT_SECONDS, "the node is ready")
         wait_until_serving(node)
-        if operation in ("BatchWriteItem", "Scan"):
-            self.assertTrue(reached.wait(WAIT_SECONDS), f"the copier repeats {operation}")
+        if is_repeated:
+            wait_for_operation()
         copier.kill()
         copier.wait()
         self.target.before_reply = lambda name: None
