@@ -15,6 +15,10 @@ public:
   remote_table(dynamodb_endpoint endpoint, std::string name)
     : link_(std::move(endpoint)), name_(std::move(name)) {}
 
+  /// The URL has worked before, so even the first call outlasts an outage.
+  void confirm_endpoint() {
+    has_responded_ = true;
+  }
   /// Nothing if the table does not exist.
   std::optional<definition> find();
   /// Waits while the table is being created. It must exist.

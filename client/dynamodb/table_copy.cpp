@@ -145,6 +145,10 @@ void table_copy::hand_over_to_applications() {
 
 std::string table_copy::run() {
   auto& x = context_;
+  if (x.file.read()) {
+    x.source.confirm_endpoint();
+    x.target.confirm_endpoint();
+  }
   x.definition = x.source.describe();
   if (only_compares()) {
     verify(nullptr);
