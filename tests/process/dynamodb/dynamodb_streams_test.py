@@ -97,8 +97,9 @@ class StreamsTest(DynamoDBCase):
         self.link.call("BatchWriteItem", RequestItems={"Other": writes})
         wait_until(lambda: self.usage()[""]["over_quota"], WAIT_SECONDS, "the keyspace is full")
         # The trim of this stream shows that all streams were examined since.
-        self.link.call("TagResource", ResourceArn=canary["StreamArn"].split("/stream/")[0],
-                       Tags=[{"Key": "covey:stream-retention-s", "Value": "1"}])
+        tags = {"ResourceArn": canary["StreamArn"].split("/stream/")[0],
+                "Tags": [{"Key": "covey:stream-retention-s", "Value": "1"}]}
+        self.assertEqual(self.link.send(request("TagResource", tags)).status, 200)
         wait_until(lambda: self.usage()["Canary"]["stream_trimmed"], WAIT_SECONDS, "a trim")
         self.assertEqual(self.read(self.open(shard, "TRIM_HORIZON")), "abcdefghijk")
         self.assertFalse(self.usage()["Orders"]["stream_trimmed"])
