@@ -346,7 +346,7 @@ CAF_TEST(a deleted table leaves only its stream and that only for a day) {
   CAF_CHECK_EQUAL(count_keys({"{", "|"}), 1U);
 }
 
-CAF_TEST(a full disk keeps an open stream and frees that of a deleted table) {
+CAF_TEST(a table is deleted on a full disk and its stream gets all records) {
   separate_parts();
   for (int i = 0; i < 30; ++i) {
     if (i == 20)
@@ -361,8 +361,8 @@ CAF_TEST(a full disk keeps an open stream and frees that of a deleted table) {
   CAF_CHECK_EQUAL(records().size(), 20U);
   ok("DeleteTable", {{"TableName", "things"}});
   pass(10'000);
-  // The shard's counter remains.
-  CAF_CHECK_EQUAL(count_keys(dynamodb::keys_of_table(table)), 1U);
+  // Only the records and the shard's counter remain.
+  CAF_CHECK_EQUAL(count_keys(dynamodb::keys_of_table(table)), 31U);
 }
 
 CAF_TEST(a stream is trimmed in all its partitions) {

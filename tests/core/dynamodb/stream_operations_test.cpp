@@ -289,6 +289,7 @@ CAF_TEST(a quota or a full disk takes no record from a table that exists) {
   pass(10'000);
   CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "ab");
   context.disk_full = false;
+  pass(10'000);
   ok("DeleteTable", {{"TableName", "orders"}});
   pass(10'000);
   CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "ab");
