@@ -108,16 +108,21 @@ void change_replay::drain(std::chrono::seconds quiet) {
       return progress() + "; waiting for " + cause;
     });
   };
-  // covey adds records after it has acknowledged their writes, and a replica
-  // that serves them may lag. Silence alone would prove nothing.
-  auto end = read_stream_end();
-  for (; end.has_pending_records; end = read_stream_end())
-    wait_for("the source to add its last writes to the stream");
+  auto is_quiet = [this, quiet] {
+    return std::chrono::milliseconds{reader_.status().quiet_ms} >= quiet;
+  };
   reader_.restart_quiet_time();
-  while (std::chrono::milliseconds{reader_.status().quiet_ms} < quiet)
-    wait_for("the source's writers to stop");
-  while (!has_reached(end))
-    wait_for("the source to serve its last records");
+  do {
+    while (!is_quiet())
+      wait_for("the source's writers to stop");
+    // covey adds records after it has acknowledged their writes, and a replica
+    // that serves them may lag. Silence alone would prove nothing.
+    auto end = read_stream_end();
+    for (; end.has_pending_records; end = read_stream_end())
+      wait_for("the source to add its last writes to the stream");
+    while (!has_reached(end))
+      wait_for("the source to serve its last records");
+  } while (!is_quiet());
   save();
 }
 
