@@ -36,8 +36,6 @@ void cache_access::refresh() {
   lease_end_us_ = cache_->lease_end_us;
   if (node_->cluster.newest_view != view_->cluster.get())
     view_ = cache_->newest_view(*node_);
-  if (view_->keyspaces.empty())
-    return;
   // A further delay may keep the worker from reading its sockets.
   auto pause_us = last_us < resuming_until_us_
                     ? resumption_us / 2
@@ -45,6 +43,8 @@ void cache_access::refresh() {
   if (last_us != 0 && now_us_ > last_us + pause_us
       && view_->cluster->members() > 1)
     resuming_until_us_ = now_us_ + resumption_us;
+  if (view_->keyspaces.empty())
+    return;
   const auto& clocks = node_->cluster.clocks;
   auto ahead_us = node_->machine_ahead_us();
   now_ms_ = (now_us_ + static_cast<uint64_t>(clocks.earliest(ahead_us))) / 1000;

@@ -226,6 +226,12 @@ void dynamodb_session::call_service(const http_request& request,
       403, access_denied,
       "Requests from web pages are refused while access "
       "control is off, unless their origin is in dynamodb.allowed-origins"));
+  // The client may have stored newer items through another node since.
+  if (host_.has_just_resumed()
+      && !request.header("x-covey-refuse-after-pause").empty())
+    return finish(core::dynamodb::error_response(
+      {"InternalServerError",
+       "The node was paused, so the request may be outdated; retry it"}));
   // The signature covers the body as it was sent.
   auto body = request.body;
   std::string inflated;

@@ -7,6 +7,7 @@
 
 #include <curl/curl.h>
 #include <nlohmann/json.hpp>
+#include <sys/socket.h>
 
 namespace covey::client {
 
@@ -53,6 +54,14 @@ int watch_transfer(void* state, curl_off_t, curl_off_t received, curl_off_t,
   if (std::exchange(x.bytes, received + sent) != received + sent)
     x.silence = retry_schedule{x.timeout};
   return x.is_stopped() || x.silence.time_left().count() < 0 ? 1 : 0;
+}
+
+/// Otherwise the kernel would go on sending a write that was given up, and it
+/// could arrive after later ones.
+int discard_unsent_on_close(void*, curl_socket_t socket, curlsocktype) {
+  linger at_once{1, 0};
+  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+  return CURL_SOCKOPT_OK;
 }
 
 dynamodb_response api_error_of(long status, const std::string& body,
@@ -191,6 +200,7 @@ void dynamodb_connection::configure(const std::string& url) {
   set(CURLOPT_URL, (url + '/').c_str());
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_SOCKOPTFUNCTION, discard_unsent_on_close);
   set(CURLOPT_BUFFERSIZE, 128L << 10);
   if (!to_.is_aws)
     set(CURLOPT_PROXY, "");
@@ -224,6 +234,8 @@ dynamodb_response dynamodb_connection::send(std::string_view operation,
                                            : "X-Amz-Target: DynamoDB"}
                       .append("_20120810.")
                       .append(operation));
+  if (operation == "BatchWriteItem" && !to_.is_aws)
+    headers.emplace_back("X-Covey-Refuse-After-Pause: true");
   if (!key.token.empty())
     headers.push_back("x-amz-security-token: " + key.token);
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{nullptr,
