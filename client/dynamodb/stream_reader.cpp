@@ -22,9 +22,19 @@ uint64_t steady_time_ms() {
 table_error records_lost(const std::string& shard) {
   return {"the stream has trimmed records of " + shard
             + " before they were read. A stream keeps records for 24 hours, "
-              "and in covey only as many as the table's tag covey:stream-mb "
-              "allows",
+              "and in covey only as many as dynamodb.stream-budget-mb and the "
+              "table's tag covey:stream-mb allow",
           exits::rejected, trimmed_records};
+}
+
+/// Whether the shard can be opened by time again after a trim.
+bool has_only_skipped(const ddb::shard_request& read, std::string_view arn) {
+  return read.from.since_ms != 0 && !ddb::may_trim_early(arn);
+}
+
+ddb::shard_request without_skipped_records(ddb::shard_request read) {
+  read.from.sequence.clear();
+  return read;
 }
 
 } // namespace
@@ -109,6 +119,12 @@ std::string stream_reader::open_shard(dynamodb_connection& link,
     }
   }
   auto response = open_at(0);
+  if (response.error_type == ddb::not_found_error && read.is_closed
+      && from.skips_expired_records(response.date_ms))
+    return {};
+  if (response.error_type == trimmed_records
+      && has_only_skipped(read, options_.arn) && !from.sequence.empty())
+    return open_shard(link, without_skipped_records(read));
   check("GetShardIterator", response, read.shard);
   if (may_have_gap
       && from.read_ms + ddb::aws_stream_retention_ms < response.date_ms)
@@ -129,20 +145,24 @@ void stream_reader::read_shard(dynamodb_connection& link,
   };
   if (!read.from.iterator.empty())
     response = get_records(read.from.iterator);
+  auto may_reopen = has_only_skipped(read, options_.arn);
   // The iterator may have expired. Any other cause recurs with a new one.
   if (response.what == dynamodb_response::kind::refused
-      && response.error_type != trimmed_records) {
+      && (response.error_type != trimmed_records || may_reopen)) {
     auto retries = options_.endpoint.retries();
-    auto wants_oldest = read.from.sequence.empty() && read.from.since_ms == 0
-                        && read.from.read_ms == 0;
+    may_reopen = may_reopen
+                 || (read.from.sequence.empty() && read.from.since_ms == 0
+                     && read.from.read_ms == 0);
     do {
+      if (response.error_type == trimmed_records)
+        read = without_skipped_records(std::move(read));
       auto iterator = open_shard(link, read);
       response = iterator.empty()
                    ? dynamodb_response{dynamodb_response::kind::success,
                                        R"({"Records":[]})"}
                    : get_records(iterator);
     } while ((response.error_type == "ExpiredIteratorException"
-              || (response.error_type == trimmed_records && wants_oldest))
+              || (response.error_type == trimmed_records && may_reopen))
              && !is_stopped_ && retries.pause());
   }
   check("GetRecords", response, read.shard);

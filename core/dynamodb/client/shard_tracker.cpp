@@ -85,19 +85,28 @@ std::optional<std::string> shard_tracker::end_listing(const shard_listing& x,
     listed.insert(shard.id);
     parents.insert(shard.parent);
   }
-  for (const auto& [id, shard] : open_)
-    if (listed.count(id) == 0)
+  std::vector<std::string> expired;
+  for (const auto& [id, shard] : open_) {
+    if (listed.count(id) != 0)
+      continue;
+    if (position_.shards.at(id).skips_expired_records(x.date_ms))
+      expired.push_back(id);
+    else
       missing = id;
-  auto is_urgent = missing || now_ms < expects_shards_until_ms_;
+  }
+  auto has_gaps = missing || !expired.empty();
+  auto is_urgent = has_gaps || now_ms < expects_shards_until_ms_;
   listing_due_ms_
     = now_ms
       + (is_urgent ? std::min(every_.listing_ms, urgent_listing_ms)
                    : every_.listing_ms);
-  if (missing) {
+  if (has_gaps) {
     has_gaps_since_ms_ = has_gaps_since_ms_.value_or(now_ms);
-    return began_ms >= *has_gaps_since_ms_ + max_listing_delay_ms
-             ? missing
-             : std::nullopt;
+    if (began_ms < *has_gaps_since_ms_ + max_listing_delay_ms)
+      return std::nullopt;
+    if (!missing)
+      drop_shards(expired, now_ms);
+    return missing;
   }
   has_gaps_since_ms_.reset();
   listed_ms_ = began_ms;
@@ -124,7 +133,8 @@ std::optional<shard_request> shard_tracker::begin_read(uint64_t now_ms) {
     return std::nullopt;
   next->second.is_busy = true;
   next->second.requested_ms = now_ms;
-  return shard_request{next->first, position_.shards.at(next->first)};
+  return shard_request{next->first, position_.shards.at(next->first),
+                       next->second.is_closed};
 }
 
 void shard_tracker::finish_shard(const std::string& id, uint64_t now_ms) {
@@ -144,6 +154,15 @@ void shard_tracker::finish_shard(const std::string& id, uint64_t now_ms) {
     return;
   expects_shards_until_ms_ = now_ms + max_listing_delay_ms;
   listing_due_ms_ = std::min(listing_due_ms_, listed_ms_ + urgent_listing_ms);
+}
+
+void shard_tracker::drop_shards(const std::vector<std::string>& ids,
+                                uint64_t now_ms) {
+  for (const auto& id : ids)
+    if (!open_.at(id).is_busy) {
+      position_.shards.at(id).is_finished = true;
+      finish_shard(id, now_ms);
+    }
 }
 
 void shard_tracker::end_read(const shard_advance& x, uint64_t now_ms) {

@@ -10,6 +10,9 @@
 
 namespace covey::core::dynamodb {
 
+/// AWS keeps a record for this long.
+inline constexpr uint64_t aws_stream_retention_ms = 24ULL * 3600 * 1000;
+
 /// Times in positions are dates by the endpoint's clock.
 struct shard_checkpoint {
   /// Of the last record that was handled. Empty if there is none.
@@ -23,6 +26,11 @@ struct shard_checkpoint {
   /// Continues after `sequence` until it expires. It need not be saved, but
   /// spares a resumed reader the empty pages that follow the last record.
   std::string iterator{};
+
+  /// Whether every record that has expired by that date would be skipped.
+  bool skips_expired_records(uint64_t date_ms) const {
+    return since_ms != 0 && date_ms < since_ms + aws_stream_retention_ms;
+  }
 };
 
 /// What a reader saves in order to resume.
@@ -55,6 +63,7 @@ struct shard_listing {
 struct shard_request {
   std::string shard;
   shard_checkpoint from{};
+  bool is_closed = false;
 };
 
 /// A page that has been handled.
@@ -130,6 +139,8 @@ private:
   /// Returns the ID of a parent that is neither listed nor known.
   std::optional<std::string> add_shards(const shard_listing& x,
                                         uint64_t now_ms);
+  /// Finishes those that are not being read.
+  void drop_shards(const std::vector<std::string>& ids, uint64_t now_ms);
   void finish_shard(const std::string& id, uint64_t now_ms);
 
   stream_position position_;

@@ -20,6 +20,11 @@ bool is_expiry_record(json_value record) {
 
 } // namespace
 
+bool may_trim_early(std::string_view arn) {
+  // No account of AWS has this number.
+  return arn.find(":000000000000:") != std::string_view::npos;
+}
+
 std::string describe_stream_request(std::string_view arn,
                                     std::string_view after_shard) {
   json_writer out;

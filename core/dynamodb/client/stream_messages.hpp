@@ -6,9 +6,6 @@
 
 namespace covey::core::dynamodb {
 
-/// AWS keeps a record for this long.
-inline constexpr uint64_t aws_stream_retention_ms = 24ULL * 3600 * 1000;
-
 struct received_record {
   std::string sequence;
   /// ApproximateCreationDateTime, which is rounded down to a second.
@@ -22,6 +19,9 @@ struct record_page {
   std::vector<received_record> records{};
   shard_advance advance{};
 };
+
+/// Whether the stream may be covey's, which trims records also by their size.
+bool may_trim_early(std::string_view arn);
 
 // The functions that parse throw an `api_error` for a malformed response.
 
