@@ -32,6 +32,11 @@ void require_stream(const copy_context& x) {
   const auto& view = x.definition.stream_view;
   if (x.definition.has_stream_of_items())
     return;
+  // A new stream would lack the writes so far.
+  if (x.opts.is_changes_only)
+    refuse_copy(x.source.title()
+                + " has no stream of new items, so its changes are unknown; "
+                  "copy the whole table");
   auto enable = stream_command(
     x.source, "StreamEnabled=true,StreamViewType=NEW_AND_OLD_IMAGES");
   if (view.empty())
@@ -42,6 +47,11 @@ void require_stream(const copy_context& x) {
                 "stream; replace it with: "
               + stream_command(x.source, "StreamEnabled=false") + " && "
               + enable);
+}
+
+/// The region in an ARN is that of the request.
+std::string label_of_stream(const std::string& arn) {
+  return arn.substr(arn.rfind('/') + 1);
 }
 
 ddb::shard_listing enabled_stream(copy_context& x) {
@@ -60,15 +70,20 @@ bool has_trimmed_since(copy_context& x, const ddb::shard_listing& stream,
                        uint64_t time_ms) {
   if (time_ms + ddb::aws_stream_retention_ms < stream.date_ms)
     return true;
-  if (x.source.endpoint().is_aws)
+  if (!ddb::may_trim_early(x.definition.stream_arn))
     return false;
   for (const auto& shard : stream.shards) {
     auto response = x.source.link().call(
       "GetShardIterator", ddb::shard_iterator_request(x.definition.stream_arn,
                                                       shard.id, {}, time_ms));
-    // Only covey can tell.
-    if (!response.ok())
-      return response.error_type == trimmed_records;
+    if (response.error_type == trimmed_records)
+      return true;
+    if (!response.ok()) {
+      x.say("warning: the source cannot report the records that it trims "
+            "before 24 hours, as covey 0.5 does at a stream's size limit; run "
+            "--verify before --finish");
+      break;
+    }
   }
   return false;
 }
@@ -78,8 +93,8 @@ uint64_t start_of_scanned_changes(copy_context& x,
   if (!has_trimmed_since(x, stream, stream.date_ms - replay_margin_ms))
     return stream.date_ms - replay_margin_ms;
   x.say("warning: the source's stream holds less than five minutes of changes, "
-        "but must hold all that happen during the copy; raise the table's tag "
-        "covey:stream-mb");
+        "but must hold all that happen during the copy; raise "
+        "dynamodb.stream-budget-mb or the table's tag covey:stream-mb");
   retry_schedule margin{std::chrono::milliseconds{short_replay_margin_ms}};
   while (margin.pause())
     continue;
@@ -117,6 +132,9 @@ uint64_t start_of_changes(copy_context& x) {
   if (has_trimmed_since(x, stream, result))
     refuse_copy("the source's stream no longer has all changes since "
                 + time_text(result) + advice);
+  if (opts.is_changes_only)
+    x.say("the target must already have the changes from before "
+          + time_text(time_ms));
   return result;
 }
 
@@ -135,16 +153,46 @@ void create_target(copy_context& x) {
         + "any settings of backups, auto scaling and access");
 }
 
+/// Compares --changes-only with the copies that led the other way.
+void check_way_back(const copy_context& x,
+                    const ddb::table_definition& target) {
+  auto has_switched = false;
+  auto has_same_stream = false;
+  for (const auto& [path, other] : copy_states_beside(x.file.path())) {
+    if (other.source != target.identity
+        || other.target != x.definition.identity)
+      continue;
+    if (other.reached != copy_state::step::finished)
+      refuse_copy(
+        "the copy in '" + path
+        + "' leads the other way, and its writes would replace newer "
+          "items of its source; run it with --finish first, or delete "
+          "that file if it is abandoned");
+    has_switched = true;
+    has_same_stream = has_same_stream
+                      || label_of_stream(other.target_stream_arn)
+                           == label_of_stream(x.definition.stream_arn);
+  }
+  if (has_switched && !has_same_stream && x.opts.since.empty())
+    refuse_copy("the stream of " + x.source.title()
+                + " has not been enabled ever since the switch, so it may lack "
+                  "changes; copy the whole table, or give --since the time up "
+                  "to which the target is current");
+}
+
 void check_new_target(copy_context& x, const ddb::table_definition& target) {
+  // A name may be an ARN. Without an ID, the identity is only a time.
   if (target.identity == x.definition.identity
-      && x.target.name() == x.source.name())
+      && (!target.id.empty() || x.target.name() == x.source.name()))
     refuse_copy("the source and the target are the same table; check --from "
                 "and --to, or name the target with --as");
   if (!ddb::has_same_keys(target, x.definition))
     refuse_copy(x.target.title()
                 + " has another primary key than the source; delete it, or "
                   "name another table with --as");
-  if (!x.opts.is_changes_only && x.target.has_items())
+  if (x.opts.is_changes_only)
+    check_way_back(x, target);
+  else if (x.target.has_items())
     refuse_copy(x.target.title() + " has items, and there is no state file '"
                 + x.file.path()
                 + "'. To resume a copy, use its directory or --state; to copy "
@@ -236,11 +284,8 @@ void check_resumed_copy(copy_context& x) {
 }
 
 void check_source_stream(copy_context& x) {
-  // The region in an ARN is that of the request.
-  auto label = [](const std::string& arn) {
-    return arn.substr(arn.rfind('/') + 1);
-  };
-  if (label(x.source.describe().stream_arn) != label(x.state.stream_arn))
+  if (label_of_stream(x.source.describe().stream_arn)
+      != label_of_stream(x.state.stream_arn))
     refuse_copy("the stream of " + x.source.title()
                 + " was disabled during the copy, so changes are missing; "
                   "enable one, and "
@@ -261,12 +306,13 @@ void activate_target(copy_context& x) {
   if (target.identity != x.state.target)
     refuse_copy(x.target.title() + " was replaced during the copy; "
                 + copy_again);
+  x.state.target_stream_arn = target.stream_arn;
   if (view.empty() || target.stream_view == view)
     return;
   if (!target.stream_view.empty())
     return x.say("warning: the target's stream stays " + target.stream_view
                  + ", while the source's is " + view);
-  x.target.enable_stream(view);
+  x.state.target_stream_arn = x.target.enable_stream(view);
   x.say("enabled the target's stream");
 }
 

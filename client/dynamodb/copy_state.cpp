@@ -59,6 +59,7 @@ nlohmann::json json_of(const copy_state& x) {
           {"source", x.source},
           {"target", x.target},
           {"stream_arn", x.stream_arn},
+          {"target_stream_arn", x.target_stream_arn},
           {"step", static_cast<int>(x.reached)},
           {"items", x.items},
           {"changes", x.changes},
@@ -75,6 +76,7 @@ std::optional<copy_state> state_of(const nlohmann::json& json) {
   json.at("source").get_to(x.source);
   json.at("target").get_to(x.target);
   json.at("stream_arn").get_to(x.stream_arn);
+  json.at("target_stream_arn").get_to(x.target_stream_arn);
   json.at("items").get_to(x.items);
   json.at("changes").get_to(x.changes);
   json.at("export_time").get_to(x.export_time);
@@ -165,6 +167,26 @@ std::optional<copy_state> copy_state_file::read() const {
 void copy_state_file::write(const copy_state& x) const {
   if (!replace_file(path_, json_of(x).dump(1) + '\n'))
     throw state_file_error("write", path_);
+}
+
+std::map<std::string, copy_state> copy_states_beside(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::map<std::string, copy_state> result;
+  std::error_code failed;
+  for (const auto& entry :
+       fs::directory_iterator{fs::path{path}.parent_path() / ".", failed}) {
+    auto other = entry.path().lexically_normal();
+    if (other.filename().string().rfind("copy-", 0) != 0
+        || other.extension() != ".json")
+      continue;
+    try {
+      if (auto state = copy_state_file{other}.read())
+        result.emplace(other, std::move(*state));
+    } catch (const table_error&) {
+      continue;
+    }
+  }
+  return result;
 }
 
 } // namespace covey::client

@@ -31,6 +31,8 @@ struct copy_state {
   std::string export_time;
   uint64_t export_files = 0;
   core::dynamodb::stream_position position;
+  /// The target's stream when the copy was finished. Empty if it had none.
+  std::string target_stream_arn;
 };
 
 /// One process at a time owns the file, by a lock on PATH.lock. Failures throw
@@ -61,5 +63,8 @@ private:
   std::string path_;
   int lock_file_ = -1;
 };
+
+/// By path, the readable files with default names in the directory of `path`.
+std::map<std::string, copy_state> copy_states_beside(const std::string& path);
 
 } // namespace covey::client

@@ -74,32 +74,39 @@ void copy_export_file(copy_context& x, copy_writer& writer,
 
 } // namespace
 
-copy_writer::copy_writer(const copy_context& x)
-  : table_{x.target.endpoint(), x.target.name(), x.definition.schema},
+copy_writer::copy_writer(copy_context& x)
+  : source_(x.source), table_{x.target.endpoint(), x.target.name(),
+                              x.definition.schema},
     loader_(table_, x.opts.in_flight, [this](const batch_outcome& outcome) {
       check(outcome);
     }) {}
 
-void copy_writer::check(const batch_outcome& x) const {
+void copy_writer::check(const batch_outcome& x) {
   if (x.failure)
     throw error_of(table_.endpoint, "BatchWriteItem", *x.failure);
-  if (x.refused.empty())
-    return;
-  const auto& [item, why] = x.refused.front();
-  throw table_error{"the target refuses the item " + item.content.key + ": "
-                      + why
-                      + "; correct the item in the source, or remove the "
-                        "target's index that the error names, then repeat the "
-                        "command",
-                    exits::rejected};
+  for (const auto& [item, why] : x.refused)
+    refused_.emplace(item.content.key, why);
 }
 
 void copy_writer::write(ddb::exported_item x) {
   loader_.put({std::move(x), {}});
+  if (!refused_.empty())
+    flush();
 }
 
 void copy_writer::flush() {
   loader_.finish();
+  for (const auto& entry : std::exchange(refused_, {}))
+    loader_.put({{entry.first, source_.current_item(entry.first)}, {}});
+  loader_.finish();
+  if (refused_.empty())
+    return;
+  const auto& [key, why] = *refused_.begin();
+  throw table_error{"the target refuses the item " + key + ": " + why
+                      + "; correct the item in the source, or remove the "
+                        "target's index that the error names, then repeat the "
+                        "command",
+                    exits::rejected};
 }
 
 void copy_items(copy_context& x) {

@@ -2,6 +2,7 @@
 
 #include "covey/client/common/report.hpp"
 #include "covey/client/dynamodb/stream_reader.hpp"
+#include "covey/core/dynamodb/client/copied_items.hpp"
 #include "covey/core/dynamodb/client/response_members.hpp"
 #include "covey/core/dynamodb/values/json_writer.hpp"
 
@@ -83,6 +84,26 @@ bool remote_table::has_items() {
   }
 }
 
+std::string remote_table::current_item(const std::string& key) {
+  // A batch fails rather than leave all its keys unprocessed.
+  auto response
+    = link_.require("BatchGetItem", ddb::batch_get_request(name_, {key}));
+  ddb::json_document document;
+  auto root = document.parse(response.text);
+  if (auto left = root.find("UnprocessedKeys"); left && left->size() != 0)
+    throw error_of(
+      endpoint(), "BatchGetItem",
+      {dynamodb_response::kind::transient, "a key is unprocessed"});
+  std::string result;
+  ddb::required_member(root, "Responses")
+    .for_each_member([&result](std::string_view, ddb::json_value items) {
+      items.for_each_element([&result](ddb::json_value x) {
+        result = x.text();
+      });
+    });
+  return result;
+}
+
 std::optional<std::string> remote_table::try_call(std::string_view operation,
                                                   const std::string& body) {
   auto response = link_.call(operation, body);
@@ -141,7 +162,7 @@ void remote_table::enable_ttl(const std::string& attribute) {
     throw error_of(endpoint(), "UpdateTimeToLive", response);
 }
 
-void remote_table::enable_stream(const std::string& view) {
+std::string remote_table::enable_stream(const std::string& view) {
   auto out = request_for_table(name_);
   out.name("StreamSpecification").begin_object();
   out.name("StreamEnabled").boolean(true).name("StreamViewType").string(view);
@@ -149,10 +170,11 @@ void remote_table::enable_stream(const std::string& view) {
     = link_.call("UpdateTable", out.end_object().end_object().take());
   if (!response.ok() && describe().stream_view != view)
     throw error_of(endpoint(), "UpdateTable", response);
-  wait_until([this](const definition& x) {
+  auto is_enabled = [this](const definition& x) {
     return !x.stream_arn.empty()
            && !list_stream_shards(link_, x.stream_arn).is_enabling;
-  });
+  };
+  return wait_until(is_enabled).stream_arn;
 }
 
 } // namespace covey::client

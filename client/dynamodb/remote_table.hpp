@@ -24,6 +24,8 @@ public:
   /// Waits while the table is being created. It must exist.
   definition describe();
   bool has_items();
+  /// The JSON of the item, or an empty text if there is none.
+  std::string current_item(const std::string& key);
   /// These two return nothing if the endpoint or the key lacks the operation.
   std::optional<core::dynamodb::tag_list> tags(const std::string& arn);
   /// Empty if TTL is off.
@@ -32,7 +34,8 @@ public:
   void create(const std::string& request);
   void enable_ttl(const std::string& attribute);
   /// Returns when the stream records writes.
-  void enable_stream(const std::string& view);
+  /// Returns the stream's ARN.
+  std::string enable_stream(const std::string& view);
 
   dynamodb_connection& link() {
     return link_;
