@@ -7,6 +7,7 @@ from typing import Any
 import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
+from tests.harness.archive import ArchiveCase
 from tests.harness.centres import spread
 from tests.harness.cluster import wait_until
 from tests.harness.dynamodb import (
@@ -18,7 +19,6 @@ from tests.harness.dynamodb import (
 )
 from tests.harness.dynamodb_sdk import (
     Item,
-    SdkCase,
     create_table,
     definitions,
     index,
@@ -56,7 +56,7 @@ def outcome_of_get(client: Any, **options: Any) -> str:
     return "found" if "Item" in reply else "absent"
 
 
-class RegionsTest(SdkCase):
+class RegionsTest(ArchiveCase):
     def start_regions(self, replication: str) -> Any:
         """n1 is in dc1, and so on."""
         cluster = dynamodb_cluster(
@@ -113,6 +113,32 @@ class RegionsTest(SdkCase):
             fill_table(second)
         # Its signature names no data centre.
         self.assertEqual(outcome_of_get(self.client(cluster["n2"]), ConsistentRead=True), "found")
+
+    def test_backups_and_restored_tables_stay_in_their_region(self) -> None:
+        cluster = self.start_regions("dc1:1,dc2:1,dc3:1")
+        first, second = (self.regional_client(cluster[x]) for x in ("n1", "n2"))
+        fill_table(first)
+        self.start_archiver(cluster)
+        details = first.create_backup(TableName="Orders", BackupName="saved")["BackupDetails"]
+        backup = {"BackupArn": details["BackupArn"]}
+        wait_until(
+            lambda: "AVAILABLE" in str(first.describe_backup(**backup)), WAIT_SECONDS, "the backup"
+        )
+        self.assertEqual(second.list_backups()["BackupSummaries"], [])
+        with self.assertRaisesRegex(ClientError, "TableNotFoundException"):
+            second.create_backup(TableName="Orders", BackupName="other")
+        with self.assertRaisesRegex(ClientError, "BackupNotFoundException"):
+            second.delete_backup(**backup)
+        with self.assertRaisesRegex(ClientError, "BackupNotFoundException"):
+            second.restore_table_from_backup(TargetTableName="Copy", **backup)
+        first.restore_table_from_backup(TargetTableName="Copy", **backup)
+        wait_until(
+            lambda: first.describe_table(TableName="Copy")["Table"]["TableStatus"] == "ACTIVE",
+            WAIT_SECONDS,
+            "the restore",
+        )
+        self.assertEqual(scan(first, "Copy", ConsistentRead=True), ITEMS)
+        self.assertEqual(second.list_tables()["TableNames"], [])
 
     def test_a_description_counts_items_and_index_entries(self) -> None:
         client = self.regional_client(self.start_regions("dc1:1,dc2:1,dc3:1")["n3"])
