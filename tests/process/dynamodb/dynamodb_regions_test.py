@@ -150,7 +150,8 @@ class RegionsTest(ArchiveCase):
             GlobalSecondaryIndexes=[index("by_g", "g", projection="KEYS_ONLY")],
             LocalSecondaryIndexes=[index("by_l", "id", "l")],
         )
-        for n, more in enumerate([{"g": "x", "v": "12345"}, {"l": "x"}, {"l": "y"}, {}]):
+        attributes: list[Item] = [{"g": "x", "v": "12345"}, {"l": "x"}, {"l": "y"}, {}]
+        for n, more in enumerate(attributes):
             client.put_item(TableName="Orders", Item=typed({"id": "a", "n": str(n)} | more))
         client.delete_item(TableName="Orders", Key=typed({"id": "a", "n": "3"}))
 
