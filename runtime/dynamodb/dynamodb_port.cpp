@@ -47,16 +47,21 @@ usage_of_table(keyspace_meter& meter, uint32_t id) {
   return result;
 }
 
-/// Of the directory's file system, or 0 if it is unknown.
-uint64_t size_of_disk(const std::string& data_directory) {
+/// The size of the data directory's file system without the space that the node
+/// keeps free, or 0 if it is unknown.
+uint64_t usable_disk_bytes(const node_config& config) {
   std::error_code error;
-  auto directory = std::filesystem::absolute(data_directory, error);
+  auto directory = std::filesystem::absolute(config.node.data_directory, error);
   // A new node may not have created it yet.
   while (directory.has_relative_path()
          && !std::filesystem::exists(directory, error))
     directory = directory.parent_path();
   auto space = std::filesystem::space(directory, error);
-  return error ? 0 : space.capacity;
+  if (error || space.capacity == 0)
+    return 0;
+  constexpr uint64_t min_bytes = 10 << 20;
+  auto reserve = config.storage.min_free_mb << 20;
+  return std::max<uint64_t>(space.capacity, reserve + min_bytes) - reserve;
 }
 
 /// The service of one worker.
@@ -158,7 +163,7 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
   auto progress = std::make_shared<dynamodb::catalog_progress>();
   out->keyspace = &core::port_keyspaces::dynamodb;
   out->start_protocol
-    = [at, progress, disk_bytes = size_of_disk(config.node.data_directory)](
+    = [at, progress, disk_bytes = usable_disk_bytes(config)](
         port_host& host, const std::string& keyspace, const node_context& node,
         request_latencies& latencies) {
         auto settings = at;
