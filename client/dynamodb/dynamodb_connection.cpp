@@ -155,6 +155,7 @@ dynamodb_response dynamodb_connection::call(std::string_view operation,
   auto invocation = core::dynamodb::uuid_of({random_bits(), random_bits()});
   retry_schedule next_report{retry_report_interval};
   auto has_renewed_key = false;
+  current_url_ = *to_.first_url;
   for (size_t attempt = 1;; ++attempt) {
     auto x = send(operation, body,
                   {"amz-sdk-invocation-id: " + invocation,
@@ -166,7 +167,11 @@ dynamodb_response dynamodb_connection::call(std::string_view operation,
     }
     if (x.ok() || x.what == call_result::refused)
       return x;
-    current_url_ = (current_url_ + 1) % to_.urls.size();
+    auto failed_url
+      = std::exchange(current_url_, (current_url_ + 1) % to_.urls.size());
+    // A node that throttles still works.
+    if (x.error_type.empty() || x.error_type == "InternalServerError")
+      to_.first_url->compare_exchange_strong(failed_url, current_url_);
     auto may_retry = x.what == call_result::transient || is_confirmed
                      || attempt < to_.urls.size();
     if (!may_retry || !retries.pause(is_stopped_))

@@ -7,6 +7,8 @@
 #include "covey/client/common/retries.hpp"
 #include "covey/client/dynamodb/endpoint_options.hpp"
 
+#include <atomic>
+
 namespace covey::client {
 
 struct dynamodb_endpoint {
@@ -28,6 +30,10 @@ struct dynamodb_endpoint {
   /// May be set. Gets the cause every few seconds while a call is retried, on
   /// the thread of the call.
   std::function<void(const std::string&)> on_retries{};
+  /// The index of the URL at which calls begin. Copies share it, so that one
+  /// connection's wait for a hung node spares all others theirs.
+  std::shared_ptr<std::atomic<size_t>> first_url
+    = std::make_shared<std::atomic<size_t>>(0);
 
   retry_schedule retries() const {
     return retry_schedule{retry_limit};

@@ -48,6 +48,14 @@ class OldRelease(Relay):
         return super().serve(operation, text, headers)
 
 
+class FailedNode(Relay):
+    requests = 0
+
+    def serve(self, operation, text, headers):
+        self.requests += 1
+        raise ConnectionResetError
+
+
 def queued_bytes(end, port):
     """What the kernel holds for the sockets whose "sport" or "dport" is that port."""
     rows = subprocess.check_output(["ss", "-Htn", f"{end} = :{port}"], text=True).splitlines()
@@ -103,6 +111,16 @@ class CopyGapsTest(CopyCase):
         old = self.enterContext(contextlib.closing(OldRelease(self.covey.url)))
         self.assertIn("cannot report", self.copy(old, self.mock()).err)
         self.assertNotIn("cannot report", self.copy(self.covey, self.mock()).err)
+
+    def test_all_connections_avoid_a_node_that_has_failed_one(self):
+        aws = self.mock()
+        self.create(aws, 300)
+        nodes = self.enterContext(contextlib.closing(FailedNode(self.covey.url)))
+        nodes.url += f",{self.covey.url}"
+        self.done(self.copy(aws, nodes))
+        self.assert_equal_tables(aws, self.covey)
+        # An overloaded second node may send a few calls back to the first.
+        self.assertLess(nodes.requests, 10)
 
     def follow_into_cluster(self):
         self.aws, cluster = self.mock(), self.start_dynamodb(3)
