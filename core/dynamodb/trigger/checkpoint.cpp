@@ -103,19 +103,19 @@ std::string read_checkpoint_request(const checkpoint_address& at) {
 
 std::optional<trigger_checkpoint> parse_checkpoint(std::string_view response) {
   json_document document;
-  auto item = document.parse(response).find("Item");
-  if (!item)
+  auto found = document.parse(response).find("Item");
+  if (!found)
     return std::nullopt;
-  if (read_number_attribute(*item, "format") != checkpoint_format)
+  if (read_number_attribute(*found, "format") != checkpoint_format)
     refuse("a newer release has written it");
   return trigger_checkpoint{
-    read_text_attribute(*item, "holder"),
-    read_number_attribute(*item, "revision"),
-    read_number_attribute(*item, "term"),
-    std::min(read_number_attribute(*item, "lease_ms"), max_trigger_lease_ms),
-    read_text_attribute(*item, "stream"),
-    {read_stream_position(*item), read_number_attribute(*item, "delivered"),
-     read_number_attribute(*item, "set_aside")}};
+    read_text_attribute(*found, "holder"),
+    read_number_attribute(*found, "revision"),
+    read_number_attribute(*found, "term"),
+    std::min(read_number_attribute(*found, "lease_ms"), max_trigger_lease_ms),
+    read_text_attribute(*found, "stream"),
+    {read_stream_position(*found), read_number_attribute(*found, "delivered"),
+     read_number_attribute(*found, "set_aside")}};
 }
 
 std::string take_lease_request(const checkpoint_address& at,
