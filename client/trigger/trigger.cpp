@@ -268,10 +268,12 @@ int run_trigger(const trigger_arguments& arguments) {
     copy.run();
     return exits::done;
   } catch (const table_error& error) {
-    // A full disk or a missing keyspace passes, so a service should restart.
-    return fail(error.what(), error.error_type == "RequestRejectedException"
-                                ? exits::unavailable
-                                : error.exit_code);
+    // A full disk, a quota or a missing keyspace passes, so a service should
+    // restart.
+    const auto& type = error.error_type;
+    auto passes = type == "RequestRejectedException"
+                  || type == "ItemCollectionSizeLimitExceededException";
+    return fail(error.what(), passes ? exits::unavailable : error.exit_code);
   } catch (const backup_error& error) {
     return fail(error.what(), exits::usage);
   } catch (const core::dynamodb::api_error& error) {

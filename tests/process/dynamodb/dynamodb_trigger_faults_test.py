@@ -13,7 +13,7 @@ from typing import Any
 from botocore.exceptions import ClientError, ConnectionError, HTTPClientError
 from tests.apps import lambda_orders
 from tests.harness.cluster import wait_until
-from tests.harness.dynamodb import WAIT_SECONDS, endpoint_of, wait_until_serving
+from tests.harness.dynamodb import WAIT_SECONDS, endpoint_of, request, wait_until_serving
 from tests.harness.dynamodb_sdk import (
     SdkCase,
     Worker,
@@ -28,6 +28,8 @@ from tests.harness.dynamodb_sdk import (
 )
 from tests.harness.loopback import isolate
 from tests.harness.mock_dynamodb import MockDynamoDB, Relay
+from tests.harness.programs import UNAVAILABLE
+from tests.harness.table_copies import KEYS, item
 from tests.harness.triggers import STREAM, Function, Trigger
 
 ORDERS = [f"order{i}" for i in range(10)]
@@ -150,6 +152,22 @@ class TriggerFaultsTest(SdkCase):
         holder.wait_for(lambda: holder.output().count("lost the lease") > losses, "it steps down")
         self.wait_for_deliveries(copies)
 
+    def test_a_service_restarts_a_trigger_that_meets_a_quota(self) -> None:
+        node = self.cluster["n1"]
+        link = self.connect(node)
+        link.call("CreateTable", TableName="Orders", StreamSpecification=STREAM, **KEYS)
+        large = {"v": {"S": "x" * 300_000}}
+        for number in range(8):
+            link.call("PutItem", TableName="Orders", Item=item(number) | large)
+        self.done(self.cluster.covey("keyspace", "alter", "dynamodb", "--max-mb", "1"))
+        put = request("PutItem", {"TableName": "Orders", "Item": item(9)})
+        wait_until(lambda: link.send(put).status == 400, WAIT_SECONDS, "the quota is reached")
+        trigger = Trigger(self.cluster.home / "trigger.log", "Orders", "--post", self.function.url,
+                          "--endpoint-url", endpoint_of(node))
+        self.addCleanup(trigger.kill)
+        self.assertEqual(trigger.exit_code(), UNAVAILABLE, trigger.output())
+        self.assertIn("quota", trigger.output())
+
 
 class MockWithCheckpoints(Relay):
     """The mock has no conditional writes, so a node keeps the checkpoints."""
@@ -188,8 +206,8 @@ class RolloverTest(SdkCase):
         options = "--post", function.url, "--lease-s=3", "--concurrency=4", "--batch-size=7"
         for last in 15, 30, 45:
             for version, order in itertools.product(range(last - 15, last), ORDERS):
-                item = typed({"id": order, "version": version})
-                mock.call("PutItem", TableName="Orders", Item=item)
+                order_item = typed({"id": order, "version": version})
+                mock.call("PutItem", TableName="Orders", Item=order_item)
             log = cluster.home / f"trigger{last}.log"
             trigger = Trigger(log, "Orders", "--endpoint-url", endpoint.url, *options)
             self.addCleanup(trigger.kill)
