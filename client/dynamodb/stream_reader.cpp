@@ -105,10 +105,11 @@ std::string stream_reader::open_shard(dynamodb_connection& link,
                                                  read.from.sequence, time_ms));
   };
   // An iterator at the oldest record hides trimming. covey reports trimming
-  // for AT_TIMESTAMP, and other endpoints trim by age alone.
+  // for AT_TIMESTAMP, and other endpoints trim by age alone. Some of those
+  // accept that type without implementing it.
   auto unread_ms = from.since_ms != 0 ? from.since_ms : from.read_ms;
   auto may_have_gap = from.sequence.empty() && unread_ms != 0;
-  if (may_have_gap && !options_.endpoint.is_aws) {
+  if (may_have_gap && ddb::may_trim_early(options_.arn)) {
     auto response = open_at(unread_ms);
     if (response.what != dynamodb_response::kind::refused
         || response.error_type == trimmed_records) {
