@@ -61,8 +61,11 @@ CLI::Option* add_endpoint_options(CLI::App& command, const std::string& name,
       ->option_text(text);
   };
   add("region", out.region, "NAME",
-      "Region to sign requests for; by default that of the URL,\n"
-      "AWS_REGION or the profile, or else us-east-1");
+      prefix == "--"
+        ? "Region to sign requests for; by default that of the URL,\n"
+          "AWS_REGION or the profile, or else us-east-1"
+        : "Region to sign requests for; by default that of the URL,\n"
+          "its profile, the other end or AWS_REGION, or else us-east-1");
   add("profile", out.profile, "NAME",
       "AWS profile that has the access key; by default the key\n"
       "is found as for backups");

@@ -10,9 +10,14 @@ namespace {
 
 constexpr const char* copy_prefix = "covey: copy-table: ";
 
-dynamodb_endpoint reporting_endpoint(const endpoint_options& given,
+dynamodb_endpoint reporting_endpoint(endpoint_options given,
+                                     const endpoint_options& other_end,
                                      const cluster_options& global,
                                      const import_report& report) {
+  // Applications keep their region when they switch, and a table in covey may
+  // exist only in the region that created it.
+  if (own_region(given).empty())
+    given.region = own_region(other_end);
   auto result = resolve_endpoint(given, global);
   // Many connections retry at once, and one line says it for all.
   auto next_s = std::make_shared<std::atomic<double>>(0);
@@ -43,9 +48,9 @@ std::string default_state_file(const remote_table& source,
 } // namespace
 
 copy_context::copy_context(const table_copy_arguments& given)
-  : opts(given),
-    source(reporting_endpoint(given.from, given, report), given.table),
-    target(reporting_endpoint(given.to, given, report),
+  : opts(given), source(reporting_endpoint(given.from, given.to, given, report),
+                        given.table),
+    target(reporting_endpoint(given.to, given.from, given, report),
            given.as.empty() ? given.table : given.as),
     file(given.state_file.empty() ? default_state_file(source, target)
                                   : given.state_file),

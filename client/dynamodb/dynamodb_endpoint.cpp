@@ -40,6 +40,14 @@ void apply_aws_name(dynamodb_endpoint& x) {
 
 } // namespace
 
+std::string own_region(const endpoint_options& given) {
+  dynamodb_endpoint x{given.urls, given.streams_url, given.region};
+  apply_aws_name(x);
+  return x.region.empty() && !given.profile.empty()
+           ? read_aws_profile(given.profile)["region"]
+           : x.region;
+}
+
 dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
                                    const cluster_options& global) {
   dynamodb_endpoint result{given.urls, given.streams_url, given.region};
@@ -53,13 +61,20 @@ dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
   result.retry_limit = timeouts_per_call * result.timeout;
   result.credentials = std::make_shared<credential_source>(
     given.credentials_file, result.region, given.profile);
-  auto needs_key = result.is_aws || !given.profile.empty()
-                   || !given.credentials_file.empty();
   try {
     result.credentials->get();
   } catch (const no_access_key&) {
-    if (needs_key)
+    if (!given.credentials_file.empty())
       throw;
+    if (!given.profile.empty())
+      throw no_access_key{
+        "profile " + given.profile
+        + " has no access key; check its name, and "
+          "~/.aws/credentials or $AWS_SHARED_CREDENTIALS_FILE"};
+    if (result.is_aws)
+      throw no_access_key{result.urls.front()
+                          + " needs an access key; set AWS_ACCESS_KEY_ID and "
+                            "AWS_SECRET_ACCESS_KEY, or name a profile"};
     result.credentials = nullptr;
   }
   return result;

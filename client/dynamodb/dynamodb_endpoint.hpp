@@ -40,6 +40,10 @@ struct dynamodb_endpoint {
   }
 };
 
+/// The region that the option, the URL or a named profile gives to this very
+/// endpoint, or an empty text.
+std::string own_region(const endpoint_options& given);
+
 /// Applies the defaults of AWS's tools, and the command's global options for
 /// TLS and timeouts. Only AWS itself requires an access key. Throws
 /// `backup_error`.
