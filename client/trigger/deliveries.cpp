@@ -32,11 +32,10 @@ deliveries::deliveries(const trigger_arguments& given,
                        const trigger_lease& lease)
   : given_(given), endpoint_(endpoint), lease_(lease),
     stream_arn_(lease.held().stream_arn), headers_(std::move(headers)),
+    term_(lease.held().term),
     queue_(delivery_limits_of(given), lease.held().progress.delivered,
            lease.held().progress.set_aside),
     reader_(reader_options(endpoint), lease.held().progress.position) {
-  headers_.push_back("X-Covey-Trigger-Term: "
-                     + std::to_string(lease.held().term));
   while (workers_.size() < given.concurrency)
     workers_.emplace_back([this] {
       work();
@@ -130,7 +129,7 @@ void deliveries::work() {
     dynamodb_connection tables{endpoint_, [this] {
                                  return must_cancel();
                                }};
-    function_client function{given_, headers_};
+    function_client function{given_, headers_, term_};
     while (cancel_at_ms_ == UINT64_MAX) {
       auto job = next_job();
       if (!job)

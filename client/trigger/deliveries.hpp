@@ -49,6 +49,7 @@ private:
   const trigger_lease& lease_;
   const std::string stream_arn_;
   std::vector<std::string> headers_;
+  uint64_t term_;
   /// The maximum until `stop` is called.
   std::atomic<uint64_t> cancel_at_ms_{UINT64_MAX};
   /// Guards the next four members, and keeps the reader's position in step with

@@ -3,7 +3,9 @@
 #include "covey/client/common/report.hpp"
 #include "covey/client/dynamodb/dynamodb_connection.hpp"
 
+#include <cstring>
 #include <curl/curl.h>
+#include <filesystem>
 #include <fstream>
 
 namespace covey::client {
@@ -28,13 +30,49 @@ void free_header_list(void* list) {
   curl_slist_free_all(static_cast<curl_slist*>(list));
 }
 
-bool is_header_line(const std::string& line) {
-  auto colon = line.find(':');
-  return colon != 0 && colon != std::string::npos
-         && line.find_first_of(" \t") > colon
+bool is_header_name_character(unsigned char c) {
+  return c > ' ' && c < 0x7f
+         && std::strchr(R"("(),/;<=>?@[\]{})", c) == nullptr;
+}
+
+/// curl would drop a header that has no value.
+bool is_header_line(std::string_view line) {
+  auto name = line.substr(0, line.find(':'));
+  return !name.empty() && name.size() + 1 < line.size()
+         && std::all_of(name.begin(), name.end(), is_header_name_character)
          && std::none_of(line.begin(), line.end(), [](unsigned char c) {
               return c < ' ' && c != '\t';
             });
+}
+
+std::string_view trimmed_header_line(std::string_view line) {
+  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+  constexpr std::string_view space = " \t\r";
+  if (line.substr(0, byte_order_mark.size()) == byte_order_mark)
+    line.remove_prefix(byte_order_mark.size());
+  line = line.substr(0, line.find_last_not_of(space) + 1);
+  return line.substr(std::min(line.size(), line.find_first_not_of(space)));
+}
+
+std::vector<std::string> read_headers_file(const std::string& path) {
+  std::vector<std::string> result;
+  std::ifstream in{path};
+  size_t number = 0;
+  for (std::string text; std::getline(in, text);) {
+    ++number;
+    auto line = trimmed_header_line(text);
+    if (line.empty() || line.front() == '#')
+      continue;
+    // The line may hold a secret.
+    if (!is_header_line(line))
+      throw table_error{"line " + std::to_string(number)
+                          + " of --headers-file must be 'Name: value' in UTF-8",
+                        exits::usage};
+    result.emplace_back(line);
+  }
+  if (!in.eof())
+    throw table_error{"cannot read --headers-file " + path, exits::usage};
+  return result;
 }
 
 } // namespace
@@ -43,44 +81,24 @@ std::vector<std::string> read_function_headers(const trigger_arguments& given) {
   if (!given.url_ca_file.empty() && !std::ifstream{given.url_ca_file})
     throw table_error{"cannot read --post-ca " + given.url_ca_file,
                       exits::usage};
-  std::vector<std::string> result;
   if (given.headers_file.empty())
-    return result;
-  std::ifstream in{given.headers_file};
-  for (std::string line; std::getline(in, line);) {
-    if (!line.empty() && line.back() == '\r')
-      line.pop_back();
-    if (line.empty())
-      continue;
-    // The line may hold a secret.
-    if (!is_header_line(line))
-      throw table_error{"each line of --headers-file must be 'Name: value'",
-                        exits::usage};
-    result.push_back(line);
-  }
-  if (!in.eof())
-    throw table_error{"cannot read --headers-file " + given.headers_file,
-                      exits::usage};
-  return result;
+    return {};
+  return read_headers_file(given.headers_file);
 }
 
 function_client::function_client(const trigger_arguments& given,
-                                 const std::vector<std::string>& headers)
-  : headers_(nullptr, free_header_list),
+                                 const std::vector<std::string>& headers,
+                                 uint64_t term)
+  : headers_file_(given.headers_file), term_(term),
+    headers_(nullptr, free_header_list),
     curl_(curl_easy_init(), curl_easy_cleanup) {
   if (!curl_)
     throw std::runtime_error{"libcurl cannot be initialized"};
-  // Some servers never answer "Expect: 100-continue".
-  auto* list = curl_slist_append(nullptr, "Expect:");
-  list = curl_slist_append(list, "Content-Type: application/json");
-  for (const auto& line : headers)
-    list = curl_slist_append(list, line.c_str());
-  headers_.reset(list);
+  set_headers(headers);
   auto set = [curl = curl_.get()](CURLoption option, auto value) {
     curl_easy_setopt(curl, option, value);
   };
   set(CURLOPT_URL, given.url.c_str());
-  set(CURLOPT_HTTPHEADER, list);
   set(CURLOPT_USERAGENT, "covey-trigger");
   set(CURLOPT_PROXY, "");
   set(CURLOPT_NOSIGNAL, 1L);
@@ -95,9 +113,42 @@ function_client::function_client(const trigger_arguments& given,
   }
 }
 
+void function_client::set_headers(const std::vector<std::string>& lines) {
+  constexpr std::string_view type = "Content-Type:";
+  // Some servers never answer "Expect: 100-continue".
+  auto* list = curl_slist_append(nullptr, "Expect:");
+  auto has_type = false;
+  for (const auto& line : lines) {
+    has_type
+      = has_type || curl_strnequal(line.c_str(), type.data(), type.size()) != 0;
+    list = curl_slist_append(list, line.c_str());
+  }
+  if (!has_type)
+    list = curl_slist_append(list, "Content-Type: application/json");
+  list = curl_slist_append(
+    list, ("X-Covey-Trigger-Term: " + std::to_string(term_)).c_str());
+  curl_easy_setopt(curl_.get(), CURLOPT_HTTPHEADER, list);
+  headers_.reset(list);
+}
+
+void function_client::renew_headers() {
+  // A pipe can be read only once.
+  if (std::error_code missing;
+      !std::filesystem::is_regular_file(headers_file_, missing))
+    return;
+  try {
+    if (auto lines = read_headers_file(headers_file_); !lines.empty())
+      set_headers(lines);
+  } catch (const table_error&) {
+    // The file may be half written.
+    return;
+  }
+}
+
 core::dynamodb::function_response
 function_client::post(const std::string& event,
                       const std::function<bool()>& is_stopped) {
+  renew_headers();
   auto* curl = curl_.get();
   core::dynamodb::function_response result;
   std::array<char, CURL_ERROR_SIZE> details{};

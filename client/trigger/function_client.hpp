@@ -18,14 +18,21 @@ std::vector<std::string> read_function_headers(const trigger_arguments& given);
 /// and uses no proxy.
 class function_client {
 public:
+  /// `headers` are sent until --headers-file has other valid ones. It is read
+  /// for each request, so that tokens can be rotated.
   function_client(const trigger_arguments& given,
-                  const std::vector<std::string>& headers);
+                  const std::vector<std::string>& headers, uint64_t term);
 
   /// Ends within a second once `is_stopped` is true.
   core::dynamodb::function_response
   post(const std::string& event, const std::function<bool()>& is_stopped);
 
 private:
+  void set_headers(const std::vector<std::string>& lines);
+  void renew_headers();
+
+  std::string headers_file_;
+  uint64_t term_;
   std::unique_ptr<void, void (*)(void*)> headers_;
   std::unique_ptr<void, void (*)(void*)> curl_;
 };
