@@ -145,7 +145,8 @@ void create_target(copy_context& x) {
   if (!tags)
     plan.left_out.emplace_back("the tags, which cannot be read");
   x.target.create(plan.request);
-  x.say("created " + x.target.title());
+  x.say("created " + x.target.title() + " in region "
+        + x.target.endpoint().region);
   std::string list;
   for (const auto& feature : plan.left_out)
     list += feature + ", ";
@@ -195,12 +196,17 @@ void check_new_target(copy_context& x, const ddb::table_definition& target) {
   else if (x.target.has_items())
     refuse_copy(x.target.title() + " has items, and there is no state file '"
                 + x.file.path()
-                + "'. To resume a copy, use its directory or --state; to copy "
-                  "again, delete the table");
+                + "'. To resume a copy, use its directory or --state. If the "
+                  "source was copied from this table, add --changes-only. Only "
+                  "if its items are not needed, delete the table");
   const auto& names = target.index_names;
   for (const auto& index : x.definition.index_names)
     if (std::find(names.begin(), names.end(), index) == names.end())
       x.say("warning: the target lacks the index " + index);
+  if (!x.opts.is_changes_only && !target.stream_view.empty())
+    x.say("warning: the target's stream is already enabled, and gets a record "
+          "for each copied item; start its consumers at LATEST after --finish, "
+          "and before the applications");
 }
 
 } // namespace

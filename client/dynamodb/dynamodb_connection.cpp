@@ -126,13 +126,16 @@ table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
                      const dynamodb_response& x) {
   const auto& type = x.error_type;
   auto cause = (type.empty() ? "" : type + ": ") + x.text;
-  cause.erase(cause.find_last_not_of(". ") + 1);
+  cause.erase(cause.find_last_not_of(".: ") + 1);
   auto is_rejected = x.what == call_result::refused && !type.empty();
   if (is_one_of(type,
                 {"MissingAuthenticationTokenException",
                  "MissingAuthenticationToken", "UnrecognizedClientException"}))
     cause += "; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a "
              "profile, with a key of this endpoint";
+  else if (type == "ResourceNotFoundException"
+           && operation.rfind("DescribeTable", 0) == 0)
+    cause += "; check the name, and that its region is " + from.region;
   else if (!is_rejected && !was_interrupted())
     cause
       += "; check the endpoint, its URL and its CA, then repeat the command";

@@ -138,7 +138,17 @@ void table_copy::finish() {
 }
 
 void table_copy::hand_over_to_applications() {
-  activate_target(context_);
+  try {
+    activate_target(context_);
+  } catch (const table_error& error) {
+    if (error.error_type.empty())
+      throw;
+    throw table_error{std::string{error.what()}
+                        + ". The items are copied, but the target lacks the "
+                          "source's TTL or stream; remove the cause or enable "
+                          "them yourself, then repeat the command",
+                      error.exit_code};
+  }
   context_.state.reached = copy_step::finished;
   context_.file.write(context_.state);
 }

@@ -99,6 +99,11 @@ int stop_table_export(const std::string& why, int exit_code) {
 
 int export_table(const table_export_arguments& opts) {
   catch_interrupt();
+  if (opts.directory.find("://") != std::string::npos)
+    return stop_table_export(
+      "'" + opts.directory
+        + "' is a URL; export to a local directory, and then upload it",
+      exits::usage);
   try {
     export_writer out{opts.directory};
     auto source = opts.endpoint.urls.empty() ? export_from_backup(opts, out)

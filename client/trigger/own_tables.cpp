@@ -67,8 +67,12 @@ void prepare_own_table(dynamodb_connection& link, const std::string& table,
       operation = "CreateTable";
       response = link.call(operation, own_table_request(table, keys));
     }
-    if (!response.ok() && response.error_type != "ResourceInUseException")
-      throw error_of(link.endpoint(), operation + (" of " + table), response);
+    if (!response.ok() && response.error_type != "ResourceInUseException") {
+      auto error
+        = error_of(link.endpoint(), operation + (" of " + table), response);
+      throw table_error{error.what() + (" (the trigger's " + option + ')'),
+                        error.exit_code, error.error_type};
+    }
   } while (retries.pause());
   throw table_error{"the table " + table
                       + " is still being created, or belongs to another region"
