@@ -132,7 +132,10 @@ class FieldsTest(GlobalTableCase):
                           {"TableName": table, "IndexName": "Global"}).json()]
 
         wait_until(is_settled, WAIT_SECONDS, f"{table} is active")
-        return {(path[-1], value) for path, value in leaves(replies())}
+        found = replies()
+        # As in DynamoDB, only a table that has been on-demand has this summary.
+        found[0]["Table"].setdefault("BillingModeSummary", {"BillingMode": "PROVISIONED"})
+        return {(path[-1], value) for path, value in leaves(found)}
 
     def keep(self, operation, **body):
         """Each field must show in the table's descriptions, or vanish if it names a removal."""

@@ -1,7 +1,9 @@
 """OpenTofu manages a global table with the AWS provider."""
 
+import http.server
 import os
 import subprocess
+import threading
 
 from tests.harness import skips
 from tests.harness.dynamodb import endpoint_of
@@ -17,18 +19,18 @@ terraform {
   }
 }
 variable "endpoint" {}
+variable "sts" {}
 variable "consistency" {}
 variable "team" { default = "shop" }
 
 provider "aws" {
-  region                      = "us-east-1"
-  skip_credentials_validation = true
-  skip_metadata_api_check     = true
-  skip_requesting_account_id  = true
+  region                  = "us-east-1"
+  skip_metadata_api_check = true
   # The provider looks up the default key of an encrypted table, and ignores covey's refusal.
   endpoints {
     dynamodb = var.endpoint
     kms      = var.endpoint
+    sts      = var.sts
   }
 }
 resource "aws_dynamodb_table" "orders" {
@@ -87,7 +89,27 @@ resource "aws_dynamodb_contributor_insights" "orders" {
 """
 
 
+class Identity(http.server.BaseHTTPRequestHandler):
+    """A mock of STS. The provider puts the account into the ID of contributor insights."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        body = (b"<GetCallerIdentityResponse><GetCallerIdentityResult>"
+                b"<Arn>arn:aws:iam::000000000000:root</Arn><Account>000000000000</Account>"
+                b"</GetCallerIdentityResult></GetCallerIdentityResponse>")
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
 class OpenTofuTest(GlobalTableCase):
+    def start_sts(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Identity))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return f"http://127.0.0.1:{server.server_port}"
+
     def tofu(self, *arguments):
         command = [TOOLS / "bin/tofu", *arguments, "-no-color"]
         subprocess.run(command, env=self.environment, cwd=self.directory, check=True,
@@ -106,6 +128,7 @@ class OpenTofuTest(GlobalTableCase):
         self.environment = os.environ | {
             "HOME": str(self.directory),
             "TF_VAR_endpoint": endpoint_of(self.start_regions()["n1"]),
+            "TF_VAR_sts": self.start_sts(),
             "TF_VAR_consistency": consistency,
         }
         (self.directory / "main.tf").write_text(CONFIGURATION)
