@@ -386,8 +386,8 @@ CAF_TEST(a key belongs to the region that sets it) {
     "Enabled": true, "SSEType": "KMS", "KMSMasterKeyId": "arn:east"}})");
   CAF_CHECK(table["SSEDescription"]["KMSMasterKeyArn"] == "arn:east");
   who.region = "west";
-  CAF_CHECK(describe("items")["SSEDescription"]["KMSMasterKeyArn"]
-            == "arn:aws:kms:west:000000000000:alias/aws/dynamodb");
+  CAF_CHECK(describe("items")["SSEDescription"]
+            == R"({"Status": "ENABLED", "SSEType": "KMS"})"_json);
 }
 
 CAF_TEST(a region sees its own read units until it changes those of the table) {

@@ -128,14 +128,18 @@ std::string kms_key_arn(const std::string& key, std::string_view region) {
          + key;
 }
 
-void write_encryption(json_writer& out, const table_settings& x,
+void write_encryption(json_writer& out, const table_record& table,
+                      const table_settings& x,
                       const description_context& context) {
   // Release 0.5 stored the key also without encrypted disks.
   if (x.kms_key.empty() || !context.data.has_encrypted_disks())
     return;
   out.name("SSEDescription").begin_object();
   out.name("Status").string("ENABLED").name("SSEType").string("KMS");
-  out.name("KMSMasterKeyArn").string(kms_key_arn(x.kms_key, context.region));
+  // Terraform plans to replace a replica that shows a key which its block
+  // lacks, unless KMS confirms that it is the default key. covey has no KMS.
+  if (table.replicas.empty() || x.kms_key != default_kms_key)
+    out.name("KMSMasterKeyArn").string(kms_key_arn(x.kms_key, context.region));
   out.end_object();
 }
 
@@ -149,7 +153,6 @@ void write_settings(json_writer& out, const table_settings& x,
     out.name("LastUpdateToPayPerRequestDateTime").timestamp(x.on_demand_ms);
     out.end_object();
   }
-  write_encryption(out, x, context);
   if (!x.table_class.empty()) {
     out.name("TableClassSummary").begin_object();
     out.name("TableClass").string(x.table_class).end_object();
@@ -198,6 +201,7 @@ void write_description(json_writer& out, const table_record& table,
   write_statistics(out, table, 0, context.data);
   write_stream(out, table, context.region);
   write_settings(out, settings, context);
+  write_encryption(out, table, settings, context);
   write_replicas(out, table, context.region, context.data);
   out.end_object();
 }
@@ -207,7 +211,7 @@ void write_features(json_writer& out, const table_record& table,
   write_local_indexes(out, table, context);
   auto settings = settings_in_region(table, context.region);
   write_global_indexes(out, table, settings, context);
-  write_encryption(out, settings, context);
+  write_encryption(out, table, settings, context);
   if (const auto& stream = table.schema.stream) {
     out.name("StreamDescription")
       .begin_object()
