@@ -173,7 +173,8 @@ bool trigger_copy::keep_lease(const deliveries& work) {
 void trigger_copy::check(const delivery_status& status) const {
   auto advice = ". Rebuild what the function derives from the table, run "
                 "'covey trigger "
-                + given_.table + " --name " + given_.name
+                + given_.table + " --endpoint-url "
+                + link_.endpoint().urls.front() + " --name " + given_.name
                 + " --remove', and start the trigger again";
   if (status.has_ended)
     throw table_error{"the stream is disabled, so later changes are missing. "
