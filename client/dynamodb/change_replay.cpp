@@ -126,4 +126,29 @@ void change_replay::drain(std::chrono::seconds quiet) {
   save();
 }
 
+bool is_source_unchanged(copy_context& x) {
+  if (!has_same_stream(x))
+    return false;
+  stream_reader reader{replay_options(x), x.state.position};
+  ddb::json_document document;
+  try {
+    while (reader.status().quiet_ms < uint64_t{x.opts.quiet_s} * 1000) {
+      x.show_progress([] {
+        return "looking for writes since the switch";
+      });
+      for (const auto& page : reader.take(replay_wait)) {
+        for (const auto& record : page.records)
+          if (!ddb::is_expiry_record(document.parse(record.json)))
+            return false;
+        reader.acknowledge(page);
+      }
+    }
+  } catch (const table_error& error) {
+    if (error.error_type != trimmed_records)
+      throw;
+    return false;
+  }
+  return true;
+}
+
 } // namespace covey::client

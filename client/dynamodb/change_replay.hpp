@@ -39,4 +39,8 @@ private:
   retry_schedule next_save_{{}};
 };
 
+/// Whether the source's stream shows that no application has written since the
+/// saved position. It applies nothing.
+bool is_source_unchanged(copy_context& x);
+
 } // namespace covey::client

@@ -158,7 +158,7 @@ void create_target(copy_context& x) {
 void check_way_back(const copy_context& x,
                     const ddb::table_definition& target) {
   auto has_switched = false;
-  auto has_same_stream = false;
+  auto has_kept_stream = false;
   for (const auto& [path, other] : copy_states_beside(x.file.path())) {
     if (other.source != target.identity
         || other.target != x.definition.identity)
@@ -170,11 +170,11 @@ void check_way_back(const copy_context& x,
           "items of its source; run it with --finish first, or delete "
           "that file if it is abandoned");
     has_switched = true;
-    has_same_stream = has_same_stream
+    has_kept_stream = has_kept_stream
                       || label_of_stream(other.target_stream_arn)
                            == label_of_stream(x.definition.stream_arn);
   }
-  if (has_switched && !has_same_stream && x.opts.since.empty())
+  if (has_switched && !has_kept_stream && x.opts.since.empty())
     refuse_copy("the stream of " + x.source.title()
                 + " has not been enabled ever since the switch, so it may lack "
                   "changes; copy the whole table, or give --since the time up "
@@ -289,9 +289,13 @@ void check_resumed_copy(copy_context& x) {
     check_source_stream(x);
 }
 
+bool has_same_stream(copy_context& x) {
+  return label_of_stream(x.source.describe().stream_arn)
+         == label_of_stream(x.state.stream_arn);
+}
+
 void check_source_stream(copy_context& x) {
-  if (label_of_stream(x.source.describe().stream_arn)
-      != label_of_stream(x.state.stream_arn))
+  if (!has_same_stream(x))
     refuse_copy("the stream of " + x.source.title()
                 + " was disabled during the copy, so changes are missing; "
                   "enable one, and "

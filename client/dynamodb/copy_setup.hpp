@@ -18,6 +18,8 @@ void begin_copy(copy_context& x);
 void check_resumed_copy(copy_context& x);
 /// Checks that the stream which the copy began with still records all writes.
 void check_source_stream(copy_context& x);
+/// The same test, without the exception.
+bool has_same_stream(copy_context& x);
 /// Gives the target the source's TTL and stream.
 void activate_target(copy_context& x);
 

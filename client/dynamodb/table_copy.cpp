@@ -178,8 +178,15 @@ std::string table_copy::run() {
           + "' is finished, and applications may have written "
             "to the target; delete that file to begin a new copy",
         exits::rejected};
-    x.say("the copy was finished earlier; later changes of the source are not "
-          "applied");
+    if (!is_source_unchanged(x))
+      throw table_error{
+        "the copy in '" + x.file.path()
+          + "' is finished, and the source may have been written since; such "
+            "changes are not applied. If no application writes to the target, "
+            "delete that file, and apply them with --changes-only --finish "
+            "--verify",
+        exits::rejected};
+    x.say("the copy was finished earlier");
     if (x.opts.verifies)
       verify(nullptr);
     return totals() + "; " + target_is_ready;

@@ -11,14 +11,14 @@ namespace {
 constexpr uint64_t date_resolution_ms = 1000;
 constexpr uint64_t max_recent_record_age_ms = 3000;
 
+} // namespace
+
 bool is_expiry_record(json_value record) {
   auto identity = record.find("userIdentity");
   return identity
          && text_member(*identity, "Type") + text_member(*identity, "type")
               == "Service";
 }
-
-} // namespace
 
 bool may_trim_early(std::string_view arn) {
   // No account of AWS has this number.

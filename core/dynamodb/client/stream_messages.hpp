@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/client/shard_tracker.hpp"
+#include "covey/core/dynamodb/values/json_value.hpp"
 
 namespace covey::core::dynamodb {
 
@@ -19,6 +20,9 @@ struct record_page {
   std::vector<received_record> records{};
   shard_advance advance{};
 };
+
+/// Whether TTL has deleted the item.
+bool is_expiry_record(json_value record);
 
 /// Whether the stream may be covey's, which trims records also by their size.
 bool may_trim_early(std::string_view arn);

@@ -10,7 +10,7 @@ from tests.harness.dynamodb import WAIT_SECONDS
 from tests.harness.loopback import isolate
 from tests.harness.mock_dynamodb import ApiError, MockDynamoDB
 from tests.harness.programs import REJECTED, USAGE, run_program
-from tests.harness.table_copies import CopyCase, NodeApi, fill
+from tests.harness.table_copies import CopyCase, NodeApi, fill, items_of, key
 from tests.harness.triggers import Function, Reply, Trigger
 
 TTL = {"Enabled": True, "AttributeName": "expires"}
@@ -68,6 +68,21 @@ class CopyUsageTest(CopyCase):
             outcome = self.copy(source, target, *options, env=environment)
             self.fails(outcome, 0, f"in region {regions[1]}")
             self.assertEqual([source.regions, target.regions], [{x} for x in regions])
+
+    def test_a_second_switch_does_not_pass_over_writes_since_the_first(self):
+        source, target = self.servers()
+        self.finish(source, target)
+        expiry = {"Type": "Service", "PrincipalId": "dynamodb.amazonaws.com"}
+        with source.lock:
+            source.table(self.table).write(key(0), is_delete=True, userIdentity=expiry)
+        self.finish(source, target)
+        fill(source, self.table, [3])
+        outcome = self.copy(source, target, "--finish", "--quiet-s=1")
+        self.fails(outcome, REJECTED, "written since", "--changes-only")
+        self.assertNotIn(3, items_of(target, self.table))
+        self.state_file().unlink()
+        self.finish(source, target, "--changes-only", "--verify")
+        self.assert_equal_tables(source, target)
 
     def test_the_way_back_names_the_missing_option(self):
         source, target = self.servers()
