@@ -157,11 +157,15 @@ class TriggerFaultsTest(SdkCase):
         link = self.connect(node)
         link.call("CreateTable", TableName="Orders", StreamSpecification=STREAM, **KEYS)
         large = {"v": {"S": "x" * 300_000}}
-        for number in range(8):
+        for number in range(20):
             link.call("PutItem", TableName="Orders", Item=item(number) | large)
         self.done(self.cluster.covey("keyspace", "alter", "dynamodb", "--max-mb", "1"))
-        put = request("PutItem", {"TableName": "Orders", "Item": item(9)})
-        wait_until(lambda: link.send(put).status == 400, WAIT_SECONDS, "the quota is reached")
+
+        def is_refused() -> bool:
+            put = {"TableName": "Orders", "Item": item(20 + next(self.numbers))}
+            return link.send(request("PutItem", put)).status == 400
+
+        wait_until(is_refused, WAIT_SECONDS, "the quota is reached")
         trigger = Trigger(self.cluster.home / "trigger.log", "Orders", "--post", self.function.url,
                           "--endpoint-url", endpoint_of(node))
         self.addCleanup(trigger.kill)
