@@ -80,8 +80,8 @@ bool has_trimmed_since(copy_context& x, const ddb::shard_listing& stream,
       return true;
     if (!response.ok()) {
       x.say("warning: the source cannot report the records that it trims "
-            "before 24 hours, as covey 0.5 does at a stream's size limit; run "
-            "--verify before --finish");
+            "before 24 hours, as covey 0.5 does at a stream's size limit, so "
+            "--finish will compare all items");
       break;
     }
   }
@@ -300,6 +300,21 @@ void check_source_stream(copy_context& x) {
                 + " was disabled during the copy, so changes are missing; "
                   "enable one, and "
                 + copy_again);
+}
+
+bool may_hide_trimming(copy_context& x) {
+  const auto& arn = x.state.stream_arn;
+  if (!ddb::may_trim_early(arn))
+    return false;
+  auto stream = list_stream_shards(x.source.link(), arn);
+  return std::any_of(
+    stream.shards.begin(), stream.shards.end(),
+    [&x, &arn](const ddb::listed_shard& shard) {
+      auto request = ddb::shard_iterator_request(arn, shard.id, {},
+                                                 x.state.position.since_ms);
+      return x.source.link().call("GetShardIterator", request).error_type
+             == "ValidationException";
+    });
 }
 
 void activate_target(copy_context& x) {

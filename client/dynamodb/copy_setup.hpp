@@ -20,6 +20,9 @@ void check_resumed_copy(copy_context& x);
 void check_source_stream(copy_context& x);
 /// The same test, without the exception.
 bool has_same_stream(copy_context& x);
+/// Whether the source may have trimmed records early without telling the
+/// reader.
+bool may_hide_trimming(copy_context& x);
 /// Gives the target the source's TTL and stream.
 void activate_target(copy_context& x);
 

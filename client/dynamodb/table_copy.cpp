@@ -129,7 +129,7 @@ void table_copy::finish() {
   change_replay replay{x};
   std::chrono::seconds quiet{x.opts.quiet_s};
   replay.drain(quiet);
-  if (x.opts.verifies) {
+  if (x.opts.verifies || may_hide_trimming(x)) {
     verify(&replay);
     // A writer that was overlooked has had time to show itself.
     replay.drain(std::chrono::seconds{1});

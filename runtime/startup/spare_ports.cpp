@@ -53,7 +53,7 @@ uint16_t first_free_port(const node_config& config, const std::string& host,
 parse_result parse_with_spare_ports(int argc, const char* const* argv) {
   auto result = parse_node_config(argc, argv);
   if (!result.config || result.verify || result.config->has_file
-      || !is_single_node(*result.config))
+      || !is_single_node(*result.config) || result.config->dynamodb.port == 0)
     return result;
   const auto& config = *result.config;
   std::vector<std::string> flags;

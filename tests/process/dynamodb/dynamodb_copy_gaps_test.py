@@ -106,11 +106,13 @@ class CopyGapsTest(CopyCase):
         outcome = self.copy(self.covey, aws, "--changes-only", "--finish", "--quiet-s", 1)
         self.fails(outcome, REJECTED, "since the switch")
 
-    def test_a_source_that_hides_trimming_is_named(self):
+    def test_a_source_that_hides_trimming_is_verified_at_the_finish(self):
         self.create(self.covey, 1)
         old = self.enterContext(contextlib.closing(OldRelease(self.covey.url)))
-        self.assertIn("cannot report", self.copy(old, self.mock()).err)
-        self.assertNotIn("cannot report", self.copy(self.covey, self.mock()).err)
+        for source in old, self.covey:
+            outcome = self.copy(source, self.mock(), "--finish", "--quiet-s", 1, "--json")
+            self.assertEqual("verified" in json.loads(self.done(outcome)), source is old)
+            self.assertEqual("cannot report" in outcome.err, source is old)
 
     def test_all_connections_avoid_a_node_that_has_failed_one(self):
         aws = self.mock()

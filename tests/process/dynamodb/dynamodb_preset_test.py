@@ -45,6 +45,9 @@ class PresetTest(DynamoDBCase):
         self.connect(moved).call("CreateTable", **TABLE)
         self.assertEqual(self.connect(nodes[7101]).call("ListTables")["TableNames"], [])
 
+        other = run_program([COVEYD, f"--node.data-directory={self.home / 'other'}"])
+        self.assertNotEqual(other.code, 0, "a node without a DynamoDB port must not move")
+
         # Alone, it returns to the default port with its data.
         for node in nodes.values():
             node.terminate()
