@@ -59,7 +59,7 @@ foreach(file IN LISTS files)
   string(REPLACE "_test.py" "" name ${name})
   set(python ${Python3_EXECUTABLE})
   # Debian's interpreter finds Debian's boto3.
-  if(name MATCHES "^archive_|^rollback$|^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
+  if(name MATCHES "^archive_|^rollback$|^dynamodb_" AND EXISTS /usr/bin/python3)
     set(python /usr/bin/python3)
   endif()
   if(name STREQUAL released_data)
@@ -76,7 +76,8 @@ foreach(file IN LISTS files)
       ENVIRONMENT ${without_leak_check} COVEY_COMMANDS=1000)
   endif()
 endforeach()
-set_tests_properties(process.archive_faults process.package process.moves PROPERTIES TIMEOUT 900)
+set_tests_properties(process.archive_faults process.package process.moves process.dynamodb_copy_faults
+  process.dynamodb_opentofu process.dynamodb_opentofu.default_mode PROPERTIES TIMEOUT 900)
 # Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
