@@ -32,7 +32,7 @@ bool has_only_skipped(const ddb::shard_request& read, std::string_view arn) {
   return read.from.since_ms != 0 && !ddb::may_trim_early(arn);
 }
 
-ddb::shard_request without_skipped_records(const ddb::shard_request& read) {
+ddb::shard_request without_skipped_records(ddb::shard_request read) {
   read.from.sequence.clear();
   return read;
 }
@@ -135,7 +135,7 @@ std::string stream_reader::open_shard(dynamodb_connection& link,
 
 void stream_reader::read_shard(dynamodb_connection& link,
                                std::unique_lock<std::mutex>& lock,
-                               const ddb::shard_request& read) {
+                               ddb::shard_request read) {
   ++pages_;
   auto started_ms = started_ms_;
   lock.unlock();
@@ -199,7 +199,7 @@ void stream_reader::work() {
                  = has_room ? tracker_.begin_read(now_ms) : std::nullopt) {
         // Another shard may be due, too.
         has_work_.notify_one();
-        read_shard(link, lock, *read);
+        read_shard(link, lock, std::move(*read));
       } else {
         auto due_ms = has_room ? tracker_.next_due_ms() : UINT64_MAX;
         has_work_.wait_for(lock, std::chrono::milliseconds{std::min(

@@ -66,7 +66,7 @@ private:
   void list_shards(dynamodb_connection& link,
                    std::unique_lock<std::mutex>& lock);
   void read_shard(dynamodb_connection& link, std::unique_lock<std::mutex>& lock,
-                  const core::dynamodb::shard_request& read);
+                  core::dynamodb::shard_request read);
   std::string open_shard(dynamodb_connection& link,
                          const core::dynamodb::shard_request& read) const;
   /// Throws unless the response is a success.
