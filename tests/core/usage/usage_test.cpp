@@ -384,7 +384,7 @@ CAF_TEST(only an ordered keyspace leaves streams out of its total) {
   usage_collector collector;
   for (uint64_t now_ms : {0, 2000})
     collector.add(0, decode_usage(encode_usage({row})).value(), now_ms);
-  CAF_CHECK_EQUAL(collector.totals(x, 2000)->front().data.bytes, 900U);
+  CAF_CHECK(collector.totals(x, 2000)->front().data.bytes == 900);
   ks.layout.is_ordered = true;
   auto total
     = decode_usage(encode_usage(collector.totals(x, 2000).value()))->front();
@@ -400,7 +400,7 @@ CAF_TEST(a report of the last release counts a table as its items) {
   auto parts_in = [](std::string_view report) {
     return decode_usage(report).value().at(0).data.tables.at(0).parts;
   };
-  CAF_CHECK_EQUAL(parts_in(bytes).at(1).bytes, 5U);
+  CAF_CHECK(parts_in(bytes).at(1).bytes == 5);
   // Without the claims, the parts and the streams.
   auto old = parts_in(bytes.substr(0, bytes.size() - 10));
   CAF_CHECK(old.size() == 1 && old[0].items == 2 && old[0].bytes == 30);
