@@ -15,7 +15,7 @@ constexpr uint64_t replay_margin_ms = 300'000;
 constexpr uint64_t short_replay_margin_ms = 10'000;
 
 constexpr const char* copy_again
-  = "delete the target table and the state file to copy again";
+  = "copy again into a new table, with --as and a new state file";
 
 [[noreturn]] void refuse_copy(const std::string& why) {
   throw table_error{why, exits::rejected};
@@ -189,8 +189,8 @@ void check_new_target(copy_context& x, const ddb::table_definition& target) {
                 "and --to, or name the target with --as");
   if (!ddb::has_same_keys(target, x.definition))
     refuse_copy(x.target.title()
-                + " has another primary key than the source; delete it, or "
-                  "name another table with --as");
+                + " has another primary key than the source; name another "
+                  "table with --as");
   if (x.opts.is_changes_only)
     check_way_back(x, target);
   else if (x.target.has_items())

@@ -252,8 +252,8 @@ table_error current_copy_error() {
     if (error.error_type != trimmed_records)
       return error;
     return {std::string{error.what()}
-              + ". The target lacks those changes; delete the target table and "
-                "the state file to copy again",
+              + ". The target lacks those changes; copy again into a new "
+                "table, with --as and a new state file",
             error.exit_code};
   } catch (const no_access_key& error) {
     return {error.what(), exits::usage};
