@@ -38,6 +38,8 @@ class ClientShardingTest(MemcachedCase):
         self.assertEqual(clients[1].text("flush_all"), "OK")
         self.assertEqual(self.values(*clients), [{"n1"}, {None}, {"n3"}])
         self.fill(clients[1], "n2")
+        # The count is updated periodically, so it can still be 0 from before the node was filled.
+        self.wait_for_items(clients[2], len(SPREAD_KEYS))
         self.assertEqual(clients[2].text("flush_all 1"), "OK")
         self.wait_for_items(clients[2], 0)
         self.wait_for_items(clients[0], len(SPREAD_KEYS))
