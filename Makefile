@@ -66,26 +66,42 @@ quick-units:
 test-quick-units: quick-units
 	@$(call run_tests,release,quick,4,-unit) --label-regex '^unit$$' --progress
 
-# The sanitized build uses the CPU time that the process tests leave. Both kinds of tests always run.
-# SKIP_QUICK=1 leaves out the process tests that `make test` has already run.
 .PHONY: test-all
-test-all: setup-all configure ## Run the process tests, and all unit and port tests under ASan and UBSan
+test-all: setup-all configure ## Run the main process tests, and the unit and port tests under ASan and UBSan
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@$(MAKE) --no-print-directory test-both-builds
+
+# The tier that the next targets build and run, and the job slots of its process tests.
+tier := gate
+process_slots := 7
+
+# The sanitized build uses the CPU time that the process tests leave. Both kinds of tests always run.
+.PHONY: test-both-builds
+test-both-builds:
 	@$(MAKE) --no-print-directory -j2 test-processes sanitized-in-background; code=$$?; \
 	  $(MAKE) --no-print-directory test-sanitized && exit $$code
 
 .PHONY: test-processes
 test-processes:
-	@$(call run_tests,release,gate,7) $(if $(SKIP_QUICK),--label-exclude '^quick$$')
+	@$(call run_tests,release,$(tier),$(process_slots))
 
+# If this build fails, test-sanitized repeats it and shows the errors.
 .PHONY: sanitized-in-background
 sanitized-in-background:
 	@echo "Compiling build/asan at low priority; build/sanitized.log shows the progress."
-	@-nice -n 19 $(MAKE) sanitized >build/sanitized.log 2>&1
+	@-nice -n 19 $(MAKE) sanitized-tier >build/sanitized.log 2>&1
+
+# $(call build_sanitized,TARGET...). CI starts this build early, and the lock makes `make test-all` wait for it.
+build_sanitized = mkdir -p build/asan && \
+  flock build/asan sh -c 'cmake --preset asan && cmake --build --preset asan -j $(JOBS) --target $(1)'
+
+.PHONY: sanitized-tier
+sanitized-tier:
+	@$(call build_sanitized,covey_sanitized_$(tier))
 
 .PHONY: test-sanitized
-test-sanitized: sanitized
-	@$(call run_tests,asan,gate,7)
+test-sanitized: sanitized-tier
+	@$(call run_tests,asan,$(tier),7)
 
 .PHONY: help
 help: ## List the targets
@@ -155,12 +171,9 @@ tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for 
 	@cmake --build --preset release --target covey_generated
 	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
 
-# CI starts this build early. The lock makes `make test-all` wait for that build.
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
-	@mkdir -p build/asan
-	@flock build/asan sh -c 'cmake --preset asan && \
-	  cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests'
+	@$(call build_sanitized,coveyd covey covey_simulate covey_unit_tests)
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow
@@ -170,13 +183,18 @@ update-seeds: setup-all configure ## Record a seed that finds each planted bug, 
 ### Longer tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-guarantees test-rollback test-soak test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-guarantees test-rollback test test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-guarantees
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs covey_simulate
-	@$(call run_tests,release,guarantees,4)
+	@$(MAKE) --no-print-directory test-both-builds tier=guarantees process_slots=4
+
+.PHONY: test-extended
+test-extended: setup-all configure ## Run the longer process and unit tests of the components that test-all covers
+	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@$(MAKE) --no-print-directory test-both-builds tier=extended
 
 .PHONY: test-rollback
 test-rollback: setup-all build ## Upgrade from the last release, roll back, and do a year's chores (needs root)
@@ -226,7 +244,7 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
-	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-slow JOBS=$(JOBS)'
+	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-extended test-slow JOBS=$(JOBS)'
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release

@@ -1,6 +1,6 @@
 include(schedule.cmake)
-# The programs that `make test` needs, those that `make test-all` needs from the sanitized and the
-# release build, and those that `make test-slow` needs.
+# The programs that `make test` needs, all unit tests, the programs that `make test-all` needs from
+# the release build, and those that `make test-slow` needs.
 add_custom_target(covey_quick_unit_tests)
 add_custom_target(covey_unit_tests)
 add_custom_target(covey_gate_programs)
@@ -24,8 +24,9 @@ function(covey_test_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${COVEY_UNITY}
     UNITY_BUILD_CODE_AFTER_INCLUDE "#undef CAF_SUITE")
   # Every batch instantiates the same templates, so full builds use large ones.
-  # In the client's suites that can make the name `client` ambiguous.
-  if((CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE) AND NOT target STREQUAL client_test)
+  # In the client's suites that can make the name `client` ambiguous, so they have large batches only
+  # in the sanitized build, which the gate compiles.
+  if(COVEY_SANITIZE OR (CMAKE_BUILD_TYPE STREQUAL Release AND NOT target STREQUAL client_test))
     set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
   endif()
 endfunction()
@@ -95,6 +96,7 @@ function(covey_suites group folder)
     if(group MATCHES "^(client|network|runtime)$")
       set_tests_properties(${group}.${name} PROPERTIES ENVIRONMENT ${without_leak_check})
     endif()
+    covey_sanitized_programs(${group}.${name} ${program})
     covey_test_tier(tier ${group}.${name})
     if(tier STREQUAL "quick")
       add_dependencies(covey_quick_unit_tests ${program})
@@ -110,7 +112,7 @@ endfunction()
 
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 
-# Only tests of the tier `gate` use this copy of WiredTiger, which starts faster.
+# Only tests of the tiers `gate` and `extended` use this copy of WiredTiger, which starts faster.
 set(gate_libraries ${CMAKE_CURRENT_BINARY_DIR}/libraries)
 execute_process(COMMAND_ERROR_IS_FATAL ANY
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shorten_calibration.py ${WIREDTIGER} ${gate_libraries})
@@ -187,7 +189,7 @@ covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
 set_tests_properties(simulation.mixed PROPERTIES COST 100 TIMEOUT 3000)
 
-# The gate runs a few short seeds of the sampled modes with sanitizers.
+# CI always runs a few short seeds of the sampled modes with sanitizers.
 if(COVEY_SANITIZE)
   set(modes ${tier_rows})
   list(FILTER modes INCLUDE REGEX "^sampled simulation[.]")
@@ -199,6 +201,7 @@ if(COVEY_SANITIZE)
     covey_simulation_test(sanitized.simulation_${mode}
       ${simulate} ${flag} --seeds 2 --jobs 1 --virtual-seconds 2)
     set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
+    covey_sanitized_programs(sanitized.simulation_${mode} covey_simulate)
   endforeach()
 endif()
 

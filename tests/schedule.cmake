@@ -1,9 +1,10 @@
 # Labels each test by its tier in tiers.txt, and decides which tests run at the same time.
 #
-# The label `gate` selects the tests of `make test-all`: the process tests of the release build, and
-# the unit tests, simulations and port tests of the sanitized build. The labels `quick`, `guarantees`
-# and `slow` select those of `make test`, `make test-guarantees` and `make test-slow`, which are all
-# in the release build.
+# The labels `gate`, `guarantees` and `extended` select the tests of `make test-all`,
+# `make test-guarantees` and `make test-extended`. Each of these tiers has tests in two builds: the
+# unit tests and the tests sanitized.* in the sanitized build, and all others in the release build.
+# The labels `quick` and `slow` select the tests of `make test` and `make test-slow`, which are all in
+# the release build.
 #
 # ctest runs with 7 job slots, sized for 2 cores, and each test occupies some of them:
 #
@@ -13,12 +14,13 @@
 #
 # ctest starts the test with the highest COST that fits. The tests at low priority have the
 # lowest, so they run in the seventh slot and use the CPU time that the others leave.
-# `make test` and `make test-guarantees` have 4 job slots, so they run two ordinary tests at once.
+# `make test` and the release build's part of `make test-guarantees` have 4 job slots, so they run two
+# ordinary tests at once.
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tiers.txt)
 file(STRINGS tiers.txt tier_rows REGEX "^[^#]")
 foreach(row IN LISTS tier_rows)
-  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|rollback|slow) ([^ ]+)( test_[^ ]+)?$")
+  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|rollback|extended|slow) ([^ ]+)( test_[^ ]+)?$")
     message(FATAL_ERROR "tests/tiers.txt has a row that is not TIER TEST [METHOD]: ${row}")
   endif()
   list(APPEND tiers ${CMAKE_MATCH_1})
@@ -36,6 +38,21 @@ function(covey_test_tier result test)
       return()
     endif()
   endforeach()
+endfunction()
+
+# covey_sanitized_<tier> builds the programs that the tier runs with sanitizers.
+set(tiers_of_both_builds gate guarantees extended)
+foreach(tier IN LISTS tiers_of_both_builds)
+  add_custom_target(covey_sanitized_${tier})
+endforeach()
+
+# covey_sanitized_programs(<test> <program>...): the programs that the test runs with sanitizers.
+function(covey_sanitized_programs test)
+  covey_test_tier(tier ${test})
+  string(REPLACE quick gate tier ${tier})
+  if(tier IN_LIST tiers_of_both_builds)
+    add_dependencies(covey_sanitized_${tier} ${ARGN})
+  endif()
 endfunction()
 
 # Command prefix for CPU-bound tests that do not depend on real time.
@@ -60,18 +77,19 @@ function(covey_label_tier test)
   covey_test_tier(tier ${test})
   get_test_property(${test} LABELS labels)
   if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
-    string(COMPARE NOTEQUAL "${COVEY_SANITIZE}" "" is_gate_build)
+    string(COMPARE NOTEQUAL "${COVEY_SANITIZE}" "" runs_in_this_build)
   else()
-    string(COMPARE EQUAL "${COVEY_SANITIZE}" "" is_gate_build)
+    string(COMPARE EQUAL "${COVEY_SANITIZE}" "" runs_in_this_build)
   endif()
-  if(is_gate_build AND tier MATCHES "^(quick|gate)$")
-    set_property(TEST ${test} APPEND PROPERTY LABELS gate)
+  string(REPLACE quick gate label ${tier})
+  if(runs_in_this_build AND label IN_LIST tiers_of_both_builds)
+    set_property(TEST ${test} APPEND PROPERTY LABELS ${label})
   endif()
-  if(tier STREQUAL "gate")
+  if(tier MATCHES "^(gate|extended)$")
     set_property(TEST ${test} APPEND PROPERTY
       ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_prepend:${gate_libraries})
   endif()
-  if(NOT COVEY_SANITIZE AND NOT tier STREQUAL "gate")
+  if(NOT COVEY_SANITIZE AND NOT tier IN_LIST tiers_of_both_builds)
     string(REPLACE sampled slow label ${tier})
     set_property(TEST ${test} APPEND PROPERTY LABELS ${label})
   endif()

@@ -74,6 +74,7 @@ foreach(file IN LISTS files)
     set_tests_properties(sanitized.${name} PROPERTIES TIMEOUT 900 COST 100)
     set_property(TEST sanitized.${name} APPEND PROPERTY
       ENVIRONMENT ${without_leak_check} COVEY_COMMANDS=1000)
+    covey_sanitized_programs(sanitized.${name} coveyd covey)
   endif()
 endforeach()
 set_tests_properties(process.archive_faults process.package process.moves process.dynamodb_copy_faults
