@@ -1,6 +1,7 @@
 #include "covey/core/cluster/changes/data_risks.hpp"
 
 #include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 
@@ -60,6 +61,8 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
     return add(risk_condition::always, " is removed, which deletes data");
   auto quota = std::to_string(to.quota.max_mb) + " MB";
   auto has_less_room = lowers_limit(from.quota.max_mb, to.quota.max_mb);
+  // Only a node of 0.5.0 trims streams to stay within a quota.
+  auto may_trim = !has_feature(x.version, feature::cluster_version);
   if (shortens_feed(from.feed, to.feed))
     add(risk_condition::always,
         " has a shorter change feed or none, which deletes data");
@@ -72,13 +75,13 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
     add(from.evicts() ? risk_condition::has_keys
                       : risk_condition::is_near_quota,
         " evicts keys to stay within " + quota + ", which deletes data");
-  else if (to.layout.is_ordered && has_less_room)
+  else if (may_trim && to.layout.is_ordered && has_less_room)
     add(risk_condition::is_near_quota,
         " trims its streams to stay within " + quota + ", which deletes data");
   if (from.standby == 0 && to.standby != 0)
     add(risk_condition::has_keys, " becomes a standby, which refuses clients "
                                   "and lets a restore replace its data");
-  if (auto mb = lowered_table_quota(from, to); mb != 0) {
+  if (auto mb = lowered_table_quota(from, to); may_trim && mb != 0) {
     add(risk_condition::is_near_quota,
         " trims the streams of tables to a lower quota, which deletes data");
     out.back().quota_mb = mb;

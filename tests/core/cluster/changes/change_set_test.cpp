@@ -111,9 +111,10 @@ CAF_TEST(a time to live is a risk only if it gets shorter) {
   CAF_CHECK_EQUAL(changes.at(0), "keyspace carts: ttl-s 60 -> 30");
 }
 
-CAF_TEST(the quota of a table is a risk only if it gets lower) {
-  auto quota_at_risk = [](const char* from, const char* to) {
-    auto x = finished_epoch();
+CAF_TEST(
+  the quota of a table is a risk only if it gets lower during an upgrade) {
+  auto x = make_epoch();
+  auto quota_at_risk = [&x](const char* from, const char* to) {
     auto y = x;
     x.keyspaces.front().table_max_mb = from;
     y.keyspaces.front().table_max_mb = to;
@@ -124,6 +125,8 @@ CAF_TEST(the quota of a table is a risk only if it gets lower) {
   CAF_CHECK_EQUAL(quota_at_risk("orders=9,*=5", "*=5"), 5U);
   CAF_CHECK_EQUAL(quota_at_risk("orders=5", "orders=9"), 0U);
   CAF_CHECK_EQUAL(quota_at_risk("*=5", "orders=5"), 0U);
+  x = finished_epoch();
+  CAF_CHECK_EQUAL(quota_at_risk("", "orders=1,*=7"), 0U);
 }
 
 CAF_TEST(only a new password of a user with retired ones is doubtful) {
