@@ -59,7 +59,9 @@ void add_decommission(CLI::App& app, options& out, const std::string& waits) {
     app, out, "decommission",
     "Move the slots of running members to the others and remove them",
     "Several members leave as one change, so each record moves only once.\n"
-    "The nodes exit automatically afterwards. Their IDs cannot be reused.\n"
+    "The nodes exit afterwards, or stay idle if they were started with --join "
+    "or\n"
+    "--certs. Their IDs cannot be reused.\n"
       + waits
       + "  covey decommission n4 --dry-run\n  covey decommission n4 n5 n6");
   add_no_wait(cmd, out);

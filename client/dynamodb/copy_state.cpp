@@ -158,8 +158,8 @@ std::optional<copy_state> copy_state_file::read() const {
   if (!result)
     throw table_error{"'" + path_
                         + "' is not a state file of this release, or is "
-                          "damaged; check --state, or delete the file and the "
-                          "target table to copy again",
+                          "damaged; check --state, or copy again into a new "
+                          "table, with --as and a new state file",
                       exits::rejected};
   return result;
 }
