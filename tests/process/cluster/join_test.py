@@ -91,7 +91,9 @@ class JoinTest(ProcessTest):
         cluster = self.start_cluster(3, None, slow)
         records = {f"key {i}": "value" for i in range(10)}
         self.write(cluster, records)
-        cluster.add_joiner("n4").start()
+        n4 = cluster.add_joiner("n4")
+        n4.start()
+        wait_until(n4.is_ready, START_SECONDS, "n4 is ready")
         for key in records:
             self.assertEqual(self.done(cluster.covey("get", key, via="n4")), b"value")
 
