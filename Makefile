@@ -183,8 +183,8 @@ update-seeds: setup-all configure ## Record a seed that finds each planted bug, 
 ### Longer tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-guarantees test-rollback test test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test, test-guarantees, test-rollback, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test test-guarantees test-rollback test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-guarantees
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
@@ -207,7 +207,7 @@ test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps,
 	@$(call run_tests,release,slow,7)
 
 .PHONY: test-soak
-test-soak: ## Run make soak with each fault once
+test-soak: ## Run make soak with each fault and chore once
 	$(MAKE) soak SECONDS=0 SEED=1
 
 .PHONY: test-fuzzers
@@ -298,10 +298,9 @@ chaos-datacentres-short: everything ## Run a one-minute version with two nodes p
 	@COVEY_BIN=build/release tests/chaos/datacentres.py --short $(if $(SEED),--seed $(SEED))
 
 .PHONY: soak
-soak: build ## Run three applications through an upgrade, an hour of faults and a restore [SEED=42 SECONDS=3600]
+soak: build ## Run applications through a bad year: an upgrade, an hour of faults and chores, and a failover [SEED=42 SECONDS=3600]
 	@scripts/setup-debian.sh ci
 	@cmake --build --preset release -j $(JOBS) --target covey_hindrance
-	@/usr/bin/python3 -B tests/soak/checks_test.py
 	@COVEY_BIN=build/release /usr/bin/python3 -B tests/soak/soak.py \
 	  $(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED))
 

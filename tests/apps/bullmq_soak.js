@@ -8,7 +8,8 @@ const print = (line) => void writeSync(1, `${line}\n`);
 
 /** Enqueues numbered jobs from `first` on, and runs the jobs of all producers. */
 export async function run(port, caFile, password, first, keepSeconds) {
-  const tls = { ca: readFileSync(caFile) };
+  // Each new connection reads the file, because the CA is replaced while the application runs.
+  const tls = { get ca() { return readFileSync(caFile); } };
   const connection = { host: "127.0.0.1", port: Number(port), username: "jobs", password, tls, retryStrategy: () => 500 };
   // Otherwise a worker marks its job as failed after 20 attempts to reconnect.
   connection.maxRetriesPerRequest = null;

@@ -3,12 +3,14 @@
      COVEY_CHAOS_LINKS ("P=Q,P=Q");
    - while the file named by COVEY_CHAOS_STALL exists, syncs do not return;
    - while the file named by COVEY_CHAOS_SLOW exists, a sync takes 0.5 s longer;
-   - while the file named by COVEY_CHAOS_FULL exists, the disk has no room. */
+   - while the file named by COVEY_CHAOS_FULL exists, the disk has no room;
+   - if COVEY_CHAOS_LEAK names a directory, syncs leak memory, and open files there. */
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <netinet/in.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,12 +64,32 @@ static void stall(void) {
     nanosleep(&step, NULL);
 }
 
+/* Leaks 1 MB and one open file per minute, however often the node syncs. */
+static void leak(void) {
+  enum { bytes_per_minute = 1 << 20 };
+  static atomic_long last_minute;
+  static char* volatile leaked;
+  const char* directory = getenv("COVEY_CHAOS_LEAK");
+  const long minute = time(NULL) / 60;
+  if (directory == NULL || atomic_exchange(&last_minute, minute) == minute)
+    return;
+  leaked = malloc(bytes_per_minute);
+  if (leaked != NULL)
+    memset(leaked, 1, bytes_per_minute);
+  char path[4096];
+  snprintf(path, sizeof(path), "%s/.leak-XXXXXX", directory);
+  if (mkstemp(path) < 0)
+    perror(path);
+}
+
 int fsync(int file) {
+  leak();
   stall();
   return REAL(fsync)(file);
 }
 
 int fdatasync(int file) {
+  leak();
   stall();
   return REAL(fdatasync)(file);
 }

@@ -20,8 +20,11 @@ def is_isolated() -> bool:
     return os.environ.get("COVEY_LOOPBACK_ONLY") == os.readlink(NAMESPACE)
 
 
-def isolate() -> None:
-    """Restarts this program in a new network namespace, unless it has done so already."""
+def isolate(*namespaces: str) -> None:
+    """Restarts this program in a new network namespace, unless it has done so already.
+
+    `namespaces` are further options of unshare, such as --mount.
+    """
     if is_isolated():
         return
     environment = {
@@ -29,7 +32,7 @@ def isolate() -> None:
         for name, value in os.environ.items()
         if not name.startswith(("AWS_", "PYNAMODB_", "TF_")) and not name.lower().endswith("_proxy")
     }
-    unshare = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+    unshare = ["unshare", "--net", *namespaces] + ([] if os.geteuid() == 0 else ["--map-root-user"])
     script = f'ip link set lo up && COVEY_LOOPBACK_ONLY=$(readlink {NAMESPACE}) exec "$@"'
     command = [*unshare, "sh", "-c", script, "-", sys.executable, "-B", *sys.orig_argv[1:]]
     os.execvpe("unshare", command, environment | DUMMY_SETTINGS)

@@ -1,22 +1,60 @@
-"""The soak test's continuous backup, and its restore into a new cluster."""
+"""The soak test's continuous backup, its standby, and a restore into a new cluster."""
 
+import json
 import secrets
+import time
+from typing import Any
 
 from tests.harness.archive import Service, seconds_of, time_text
-from tests.harness.programs import wait_until
+from tests.harness.programs import json_lines, wait_until
 from deployment import WAIT_SECONDS, SecureCluster
+
+# The keyspace of the tables is compared through the DynamoDB port, because nodes change its
+# internal rows in the background.
+COMPARED_KEYSPACES = "default", "db1", "sessions"
+
+
+def contents(cluster: SecureCluster, keyspace: str) -> set[str]:
+    """Omits keys that are about to expire, such as the locks of jobs."""
+    records: list[Any] = json_lines(cluster.run("--keyspace", keyspace, "export"))
+    return {json.dumps(x, sort_keys=True) for x in records if not any("expire" in y for y in x)}
 
 
 class Backup:
-    def __init__(self, cluster: SecureCluster) -> None:
+    def __init__(self, cluster: SecureCluster, standby: SecureCluster) -> None:
         self.cluster = cluster
+        self.standby = standby
         key = cluster.home / "backup.key"
         key.write_text(secrets.token_hex(32))
-        self.arguments = cluster.home / "archive", "--secrets-key-file", key
-        self.archiver = Service(cluster, "backup", *self.arguments, "--follow", "--every", "5s")
+        self.location = cluster.home / "archive"
+        self.arguments = self.location, "--secrets-key-file", key
+        intervals = "--every", "5s", "--scan-every", "60s", "--compare-every", "10m"
+        self.archiver = Service(cluster, "backup", *self.arguments, "--follow", *intervals)
+        self.wait_until_archived(0)
+        self.follower = Service(standby, "restore", self.location, "--follow", "--replication", 1)
+
+    def deploy(self) -> None:
+        """Restarts the archiver, which loads the present certificates."""
+        self.archiver.stop()
+        self.archiver.start()
 
     def close(self) -> None:
-        self.archiver.close()
+        self.archiver.kill()
+        self.follower.kill()
+
+    def promote_standby(self) -> None:
+        """A planned switch, which loses nothing. The applications must have stopped."""
+        assert self.follower.process.poll() is None, "the follower has exited"
+        stopped = time.time()
+        self.cluster.run("backup", *self.arguments)
+        self.wait_until_archived(stopped)
+        self.standby.run("restore", *self.arguments, "--promote")
+        for name in COMPARED_KEYSPACES:
+            wanted, found = contents(self.cluster, name), contents(self.standby, name)
+            assert wanted, f"{name} is empty"
+            odd = [x[:200] for x in sorted(wanted ^ found)]
+            assert not odd, f"the standby differs in {len(odd)} keys of {name}: {odd[:10]}"
+        self.cluster.run("verify", self.location)
 
     def point_times(self, keyspace: str) -> list[float]:
         assert self.archiver.process.poll() is None, "the archiver has exited"

@@ -4,6 +4,7 @@ import collections
 import functools
 import math
 import random
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -75,8 +76,10 @@ def check_index(client: Any) -> None:
 
 
 class Bank:
-    def __init__(self, cluster: SecureCluster, access_key: tuple[str, str], seed: int) -> None:
-        self.session = boto3.Session(*access_key)
+    def __init__(self, cluster: SecureCluster, seed: int) -> None:
+        credentials = (cluster.home / "shop.credentials").read_text()
+        key = dict(re.findall(r"AWS_(\w+)=(\S+)", credentials))
+        self.session = boto3.Session(key["ACCESS_KEY_ID"], key["SECRET_ACCESS_KEY"])
         self.clients = self.connect(cluster)
         self.streams = self.connect(cluster, "dynamodbstreams")
         table = sdk.create_table(
@@ -87,7 +90,6 @@ class Bank:
             GlobalSecondaryIndexes=[sdk.index(INDEX, "balance")],
             StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"},
         )
-        self.arn = table["TableArn"]
         self.reader = sdk.StreamReader(self.streams[0], table["LatestStreamArn"])
         self.streamed: dict[str, sdk.Item] = {}
         self.indexed: set[tuple[str, int]] = set()
@@ -109,11 +111,6 @@ class Bank:
         options = {"verify": cluster.ca_file, "config": config}
         urls = [f"https://127.0.0.1:{x}" for x in cluster.ports("dynamodb")]
         return [self.session.client(service, endpoint_url=x, **options) for x in urls]
-
-    def limit_stream(self) -> None:
-        """Shortens the retention of the stream, so that disk use levels off."""
-        tags = sdk.tags({"covey:stream-retention-s": "600"})
-        self.clients[0].tag_resource(ResourceArn=self.arn, Tags=tags)
 
     def transfer(self, teller: str, rng: random.Random, client: Any) -> bool:
         """Only the token keeps a retried transfer from applying twice."""
@@ -160,10 +157,15 @@ class Bank:
     def stop(self) -> None:
         sdk.stop_workers(list(self.workers.values()))
 
+    def table(self, cluster: SecureCluster | None = None) -> dict[str, sdk.Item]:
+        """The items in the application's cluster, or in another one."""
+        client = (self.connect(cluster) if cluster else self.clients)[0]
+        return {x["id"]: x for x in items_of(client, ConsistentRead=True)}
+
     def finish(self) -> None:
         def check_stream() -> None:
             self.read_stream(self.streams[0])
-            table = {x["id"]: x for x in items_of(self.clients[0], ConsistentRead=True)}
+            table = self.table()
             assert self.streamed == table, f"the stream ends at {self.streamed}, not at {table}"
             checks.check_balances(table.values(), self.histories, math.inf, math.inf)
 

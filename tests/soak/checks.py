@@ -7,9 +7,31 @@ import statistics
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-# Growth that is allowed between the middle and the last third of a run: a factor, plus a constant.
-MAX_GROWTH = 1.2
-SLACK = {"memory MB": 16, "disk MB": 16, "descriptors": 8}
+# Growth that is allowed between the middle and the last third of a run: a factor, and a constant.
+MAX_GROWTH = {
+    "memory MB": (1.05, 4),
+    "disk MB": (1.2, 16),
+    "files": (1, 8),
+    "descriptors": (1, 8),
+    "highest file ID": (1, 2),
+}
+# An application that makes no progress for longer than this has an outage.
+MAX_UNREPORTED_SECONDS = 10
+# Any fault can raise these alerts. They describe an effect, and blame no resource of a node.
+SYMPTOMS = {
+    "CoveyArchiverFailing",
+    "CoveyElectionsFrequent",
+    "CoveyLocksOld",
+    "CoveyPartitionsDegraded",
+    "CoveyPartitionsLeaderless",
+    "CoveyRequestsFail",
+    "CoveyRestorePointOverdue",
+    "CoveySlow",
+    "CoveyTriggerFailing",
+}
+
+# The labels of an alert, including `alertname`.
+Alert = dict[str, str]
 
 
 @dataclasses.dataclass
@@ -50,6 +72,14 @@ def apply_change(items: dict[str, Any], old: Any, new: Any) -> None:
     items[new["id"]] = new
 
 
+def apply_delivery(items: dict[str, Any], new: Any) -> None:
+    """A trigger may repeat changes, but skips none."""
+    last = items.get(new["id"], {}).get("changes", 0)
+    assert new["changes"] <= last + 1, f"the trigger skips from change {last} to {new}"
+    if new["changes"] > last:
+        items[new["id"]] = new
+
+
 def check_jobs(enqueued: set[int], ran: set[int], completed: list[int]) -> None:
     """A job can run again after its worker loses the lock, but it completes only once."""
     assert enqueued <= ran, f"jobs have not run: {sorted(enqueued - ran)[:20]}"
@@ -73,12 +103,48 @@ class CachedKey:
         assert value == self.current, f"the cache returns {value} instead of {self.current}"
 
 
+def matches(alert: Alert, patterns: Iterable[Alert]) -> bool:
+    return any(x.items() <= alert.items() for x in patterns)
+
+
+class AlertJudge:
+    """Compares the alerts with the faults and with the progress of the applications."""
+
+    def __init__(self) -> None:
+        # For each application: its count of steps, and the time at which the count last rose.
+        self.advanced: dict[str, tuple[int, float]] = {}
+        # The last time at which an alert named the cause of a fault.
+        self.reported = -math.inf
+        # The longest time without progress, for each application. The caller may clear it.
+        self.stalls: dict[str, float] = {}
+
+    def observe(
+        self, now: float, progress: dict[str, int], firing: list[Alert], causes: list[Alert] | None
+    ) -> None:
+        """`causes` are the alerts that would name the present fault, or None in a calm period."""
+        assert causes is not None or not firing, f"alerts fire in a calm period: {firing}"
+        for alert in firing:
+            if matches(alert, causes or []):
+                self.reported = now
+            else:
+                assert alert["alertname"] in SYMPTOMS, f"an alert names a wrong cause: {alert}"
+        for name, count in progress.items():
+            last, since = self.advanced.setdefault(name, (count, now))
+            if count > last:
+                stall = now - since
+                assert stall <= MAX_UNREPORTED_SECONDS or self.reported > since, (
+                    f"'{name}' made no progress for {stall:.0f} s, and no alert named the cause"
+                )
+                self.stalls[name] = max(stall, self.stalls.get(name, 0))
+                self.advanced[name] = count, now
+
+
 def medians_of_thirds(samples: Sequence[float]) -> list[float]:
     bounds = [len(samples) * i // 3 for i in range(4)]
     return [round(statistics.median(samples[x:y])) for x, y in zip(bounds, bounds[1:])]
 
 
-def check_level(node: str, resource: str, samples: Sequence[float]) -> None:
+def is_level(resource: str, samples: Sequence[float]) -> bool:
     _, middle, last = medians_of_thirds(samples)
-    limit = middle * MAX_GROWTH + SLACK[resource]
-    assert last <= limit, f"{node}: {resource} grew from {middle} to {last}"
+    factor, constant = MAX_GROWTH[resource]
+    return last <= middle * factor + constant

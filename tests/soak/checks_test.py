@@ -40,10 +40,38 @@ class ChecksTest(unittest.TestCase):
         key.current = None
         self.assertRaises(AssertionError, key.check_read, 2)
 
+    def test_a_trigger_may_repeat_a_change_but_not_skip_one(self) -> None:
+        first, second, third = ({"id": "a", "changes": x} for x in (1, 2, 3))
+        items = {"a": second}
+        checks.apply_delivery(items, first)
+        self.assertEqual(items, {"a": second})
+        self.assertRaises(AssertionError, checks.apply_delivery, {"a": first}, third)
+
+    def test_an_outage_needs_an_alert_that_names_its_cause(self) -> None:
+        cause = {"alertname": "CoveyNodeSick", "instance": "n1"}
+
+        def outage(seconds: int, *firing: checks.Alert) -> None:
+            judge = checks.AlertJudge()
+            judge.observe(0, {"app": 1}, [cause], [cause])
+            judge.observe(1, {"app": 2}, [], [cause])
+            judge.observe(2, {"app": 2}, list(firing), [cause])
+            judge.observe(1 + seconds, {"app": 3}, [], [cause])
+
+        outage(10)
+        outage(11, cause | {"cause": "disk"})
+        self.assertRaises(AssertionError, outage, 11)
+        self.assertRaises(AssertionError, outage, 11, {"alertname": "CoveyRequestsFail"})
+        self.assertRaises(AssertionError, outage, 2, cause | {"instance": "n2"})
+
+    def test_no_alert_may_fire_in_a_calm_period(self) -> None:
+        symptoms = [{"alertname": "CoveySlow"}]
+        checks.AlertJudge().observe(0, {}, symptoms, [])
+        self.assertRaises(AssertionError, checks.AlertJudge().observe, 0, {}, symptoms, None)
+
     def test_steady_growth_is_a_leak_but_warming_up_is_not(self) -> None:
-        for resource in checks.SLACK:
-            checks.check_level("n1", resource, [min(x, 200) for x in range(100, 400)])
-            self.assertRaises(AssertionError, checks.check_level, "n1", resource, range(100, 400))
+        for resource in checks.MAX_GROWTH:
+            self.assertTrue(checks.is_level(resource, [min(x, 200) for x in range(100, 400)]))
+            self.assertFalse(checks.is_level(resource, range(100, 400)))
 
 
 if __name__ == "__main__":

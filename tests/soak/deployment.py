@@ -1,13 +1,15 @@
 """The soak test's cluster: three data centres that start on the previous release."""
 
+import contextlib
+import errno
 import itertools
 import os
-import re
 import shutil
+import subprocess
 from pathlib import Path
 from typing import Any
 
-from tests.harness import releases
+from tests.harness import memcached, releases
 from tests.harness.any_version import NodeOfAnyVersion
 from tests.harness.links import Links
 from tests.harness.node import PORT_POOL
@@ -21,10 +23,48 @@ FAR_PAIRS = [(x, y) for x, y in itertools.permutations(CENTRES, 2) if CENTRES[x]
 ROUND_TRIP_MS = 40
 WAIT_SECONDS = 180
 PASSWORD = "a-long-password"
+# Below 2 GB of free space, an alert fires. A tmpfs takes only the memory that its files need.
+DISK_MB = 4096
+# These let an hour have many scrubs and erasures. The previous release does not know them.
+SHORT_INTERVALS = {"storage.scrub-interval-s": 60, "storage.erase-interval-s": 600}
 
 
 class SoakNode(NodeOfAnyVersion, FlagsNode):
     workers = 1
+
+
+class Disk:
+    """A file system for one node, in the test's own mount namespace."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        # While these files exist, syncs hang or are slow. See tests/chaos/hindrance.c.
+        self.hung, self.slow = root.with_suffix(".hung"), root.with_suffix(".slow")
+        root.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m", "none", root], check=True)
+
+    def resize(self, megabytes: int) -> None:
+        subprocess.run(["mount", "-o", f"remount,size={megabytes}m", self.root], check=True)
+
+    def leave_free(self, megabytes: int) -> None:
+        self.resize((shutil.disk_usage(self.root).used >> 20) + megabytes)
+
+    def fill(self) -> None:
+        """Takes every free block, so that writes fail with ENOSPC."""
+        with open(self.root / "filler", "ab", buffering=0) as filler:
+            try:
+                while filler.write(bytes(1 << 20)):
+                    pass
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+
+    def make_room(self) -> None:
+        (self.root / "filler").unlink(missing_ok=True)
+        self.resize(DISK_MB)
+
+    def close(self) -> None:
+        subprocess.run(["umount", "--lazy", self.root], check=True)
 
 
 class SecureCluster(PresetCluster):
@@ -54,11 +94,16 @@ class Deployment(SecureCluster):
         self.links.slow(ROUND_TRIP_MS / 2000, *FAR_PAIRS)
         self.spare = self.nodes.pop("n4")
         self.founders = list(self)
+        self.disks = {x: Disk(self.home / f"{x}-disk") for x in CENTRES}
         members = ",".join(f"{x.name}={x.address} dc={CENTRES[x.name]}" for x in self)
         for node in *self.founders, self.spare:
-            # The list of members names the data centre of each founder.
-            del node.knobs["join"]
+            # The list of members replaces --join, and the failure detector gets its defaults.
+            for setting in "join", *memcached.PATIENT:
+                del node.knobs[setting]
+            disk = self.disks[node.name]
+            node.data = disk.root / "data"
             node.knobs |= {
+                "node.data-directory": node.data,
                 "cluster.members": members,
                 "cluster.join": self.addresses(),
                 "runtime.workers": node.workers,
@@ -69,36 +114,37 @@ class Deployment(SecureCluster):
                 "storage.cache-mb": 32,
             }
             node.environment = self.links.environment(node.name, FAR_PAIRS)
-            node.environment["COVEY_CHAOS_FULL"] = str(self.full_disk_marker(node))
-
-    def full_disk_marker(self, node: Any) -> Path:
-        return self.home / f"{node.name}.full"
+            node.environment["COVEY_CHAOS_STALL"] = str(disk.hung)
+            node.environment["COVEY_CHAOS_SLOW"] = str(disk.slow)
+        self.spare.knobs |= SHORT_INTERVALS
+        self.old_program = str(self.home / "release/coveyd")
+        self.description = shutil.copy(Path(__file__).with_name("cluster.conf"), self.home)
 
     def start_release(self) -> None:
+        """Starts the previous release, with the users and quotas of the description."""
         releases.install(RELEASE, self.home / "release")
         for node in self:
-            node.program = str(self.home / "release/coveyd")
+            node.program = self.old_program
             self.links.listen(node.name, True)
         self.start()
         self.wait_until_may_stop(self["n1"])
-
-    def add_users(self) -> tuple[str, str]:
-        """Adds the users that applications log in as. Returns the access key's ID and secret."""
         (self.home / "password").write_text(PASSWORD)
         self.run("certs", self.certs, "--client", "pages")
-        self.run(*"user add jobs --password-stdin --grant default=write".split(), stdin=PASSWORD)
-        printed = self.run(*"user add shop --access-key --grant dynamodb=admin".split())
-        key = dict(re.findall(r"AWS_(\w+)=(\S+)", printed))
-        return key["ACCESS_KEY_ID"], key["SECRET_ACCESS_KEY"]
+        self.run("apply", self.description)
 
     def wait_until_may_stop(self, node: Any) -> None:
         what = f"{node.name} may be stopped"
         wait_until(lambda: self.covey("may-stop", node.name).code == 0, WAIT_SECONDS, what)
 
-    def upgrade(self, node: Any) -> None:
+    def install(self, node: Any, program: str) -> None:
+        """Restarts the node with another release."""
         self.wait_until_may_stop(node)
         node.terminate()
-        node.program = COVEYD
+        node.program = program
+        for setting in SHORT_INTERVALS:
+            node.knobs.pop(setting, None)
+        if program == COVEYD:
+            node.knobs |= SHORT_INTERVALS
         self.start_node(node)
 
     def finish_upgrade(self) -> None:
@@ -109,9 +155,6 @@ class Deployment(SecureCluster):
         assert not any(map(is_finished, self)), "the upgrade has finished without the command"
         self.run("upgrade", "finish", "--wait-s", COMMAND_SECONDS)
         wait_until(lambda: all(map(is_finished, self)), WAIT_SECONDS, "the upgrade is finished")
-
-    def apply_description(self) -> None:
-        self.run("apply", shutil.copy(Path(__file__).with_name("cluster.conf"), self.home))
 
     def split_table(self) -> None:
         """Makes transactions span partitions. docs/internals/format/dynamodb.md has the keys."""
@@ -129,11 +172,21 @@ class Deployment(SecureCluster):
         node.kill()
         self.links.listen(node.name, False)
 
-    def set_cut_off(self, centre: str, is_cut: bool) -> None:
-        self.links.change([x for x in FAR_PAIRS if centre in map(CENTRES.get, x)], "cut", is_cut)
+    def lines_of(self, node: Any) -> list[tuple[str, str]]:
+        """Both directions of all lines between the node's data centre and the others."""
+        return [x for x in FAR_PAIRS if CENTRES[node.name] in map(CENTRES.get, x)]
+
+    def leader(self, keyspace: str) -> Any:
+        """The node that leads the first partition."""
+        status = wait_until(lambda: self.status("n1"), WAIT_SECONDS, "n1 reports its status")
+        return self[next(x for x in status["partitions"] if x["keyspace"] == keyspace)["leader"]]
 
     def close(self) -> None:
-        try:
-            super().close()
-        finally:
-            self.links.close()
+        with contextlib.ExitStack() as stack:
+            stack.callback(self.links.close)
+            stack.callback(super().close)
+            for disk in self.disks.values():
+                stack.callback(disk.close)
+            stack.callback(self.terminate_all)
+            for disk in self.disks.values():
+                disk.hung.unlink(missing_ok=True)

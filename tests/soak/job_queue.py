@@ -65,11 +65,11 @@ class JobQueue:
             arguments = port, cluster.ca_file, PASSWORD, i * JOBS_PER_PRODUCER, KEEP_SECONDS
             self.apps[name] = stack.enter_context(App("bullmq_soak.js", "run", *arguments))
 
-    def progress(self, victim: str) -> dict[str, int]:
-        """The clients of a faulty node wait for it."""
-        apps = {name: x for name, x in self.apps.items() if name != victim}
-        counts = {f"enqueued on {name}": len(jobs_that("enqueued", x)) for name, x in apps.items()}
-        return counts | {f"run on {name}": len(x.jobs()) for name, x in apps.items()}
+    def progress(self) -> dict[str, int]:
+        """The workers compete for jobs, so only their sum must grow."""
+        outputs = {name: x.output() for name, x in self.apps.items()}
+        counts = {f"jobs enqueued on {name}": x.count("\nenqueued ") for name, x in outputs.items()}
+        return counts | {"jobs run": sum(x.count("\nran ") for x in outputs.values())}
 
     def check(self) -> None:
         """Must run throughout the test, because the queue removes old jobs."""
@@ -89,6 +89,10 @@ class JobQueue:
             assert not (stuck := enqueued & (jobs - completed)), f"jobs are stuck: {stuck}"
 
         eventually(check)
+
+    def stop(self) -> None:
+        for app in self.apps.values():
+            app.process.kill()
 
     def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:
         self.check_snapshot(*stored_jobs(cluster), start, end)

@@ -10,12 +10,29 @@ from typing import Any
 
 from tests.harness.node import PORT_POOL
 from tests.harness.programs import ROOT, wait_until
+from checks import Alert, matches
 from deployment import PASSWORD, WAIT_SECONDS, Deployment
 
 # The lowest severity of a finding in the console.
 NOTICE = 0
+# Leaders return to the preferred data centre after its node's probation. That lasts up to eight
+# minutes of the nodes' own time, which the test cannot speed up, so this alert keeps its delay.
+UNSCALED_ALERT = "CoveyLeadersMisplaced"
+# An alert with this delay or more waits for periodic work, and may be pending in a calm period.
+PATIENT_ALERT_SECONDS = 60
+# A rate needs several scrapes.
+MIN_WINDOW_SECONDS = 5
+MINUTES = {"m": 1, "h": 60, "d": 1440}
 
-LONGEST_PROBATION_SECONDS = 480
+
+def sped_up(rule: str) -> str:
+    """The alerting rule with a second for each minute of its `for` and its windows."""
+
+    def scale(found: re.Match[str]) -> str:
+        seconds = int(found[2]) * MINUTES[found[3]]
+        return f"{found[1]}{max(seconds, MIN_WINDOW_SECONDS if found[1] == '[' else 0)}s"
+
+    return rule if UNSCALED_ALERT in rule else re.sub(r"(for: |\[)(\d+)([mhd])\b", scale, rule)
 
 
 def eventually(check: Callable[[], None], seconds: float = WAIT_SECONDS) -> None:
@@ -33,7 +50,7 @@ def eventually(check: Callable[[], None], seconds: float = WAIT_SECONDS) -> None
     try:
         wait_until(passes, seconds, "the check passes")
     except AssertionError:
-        raise AssertionError(f"after {WAIT_SECONDS} s: {errors[0]}") from errors[0]
+        raise AssertionError(f"after {seconds} s: {errors[0]}") from errors[0]
 
 
 def fetch(port: int, path: str) -> Any:
@@ -52,16 +69,15 @@ def problems(node: Any) -> list[str]:
 
 
 class Monitoring:
-    """Scrapes the founding nodes. Alerts wait a second for each minute of their `for`."""
+    """Scrapes the founding nodes. Time passes 60 times faster for the alerts."""
 
     def __init__(self, cluster: Deployment) -> None:
         self.cluster = cluster
         self.port = PORT_POOL.take()
         home = cluster.home
         rules = (ROOT / "configs/monitoring/alerts.yml").read_text()
-        # Otherwise one counted failure would keep its alert firing for minutes.
-        rules = re.sub(r"(increase\(\w+)\[5m\]", r"\1[30s]", rules)
-        (home / "alerts.yml").write_text(re.sub(r"(for: \d+)m", r"\1s", rules))
+        parts = re.split("(?=- alert: )", rules)
+        (home / "alerts.yml").write_text("".join(map(sped_up, parts)))
         job = {
             "job_name": "covey",
             "basic_auth": {"username": "viewer", "password": PASSWORD},
@@ -71,7 +87,7 @@ class Monitoring:
             ],
         }
         config = {
-            "global": {"scrape_interval": "3s", "evaluation_interval": "2s"},
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": ["alerts.yml"],
             "scrape_configs": [job],
         }
@@ -79,43 +95,58 @@ class Monitoring:
         command = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=prometheus"]
         command += [f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=error"]
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], cwd=home)
+        # The alerts that would name the present fault, or None in a calm period.
+        self.causes: list[Alert] | None = []
 
     def close(self) -> None:
         self.process.kill()
         self.process.wait()
 
-    def firing(self) -> list[dict[str, str]]:
-        """Omits alerts on rates, which outlast a fault by minutes and depend on the machine."""
-        groups = fetch(self.port, "/api/v1/rules")["data"]["groups"]
-        rules = [x for group in groups for x in group["rules"]]
-        assert rules and all(x["health"] == "ok" for x in rules), "some rules are not evaluated"
-        alerts = [x for rule in rules if "rate(" not in rule["query"] for x in rule["alerts"]]
+    def firing(self) -> list[Alert]:
+        alerts = fetch(self.port, "/api/v1/alerts")["data"]["alerts"]
         return [x["labels"] for x in alerts if x["state"] == "firing"]
 
-    def wait_for_report(self, victim: Any, problem: str, alert: str, **labels: str) -> None:
-        """The consoles of all other founders must show the problem."""
-        wanted = labels | {"alertname": alert}
+    def allow(self, alert: str, **labels: str) -> Alert:
+        """Declares that the alert names the cause of the fault that is about to begin."""
+        cause = labels | {"alertname": alert}
+        self.causes = [*(self.causes or []), cause]
+        return cause
+
+    def wait_for_report(self, alert: Alert, problem: str, *blind: Any) -> None:
+        """The consoles of all founders except the `blind` ones must match the problem."""
 
         def check() -> None:
             firing = self.firing()
-            assert any(wanted.items() <= x.items() for x in firing), f"no {wanted} in {firing}"
+            assert any(matches(x, [alert]) for x in firing), f"no {alert} in {firing}"
             for node in self.cluster.founders:
-                if node is not victim:
+                if node not in blind:
                     shown = problems(node)
-                    assert problem in shown, f"{node.name} shows {shown}, but not {problem!r}"
+                    is_shown = any(re.fullmatch(problem, x) for x in shown)
+                    assert is_shown, f"{node.name} shows {shown}, but not {problem!r}"
 
         eventually(check)
 
-    def wait_until_clear(self) -> None:
+    def wait_until_calm(self) -> None:
+        """From then on, no alert may fire until the next call of `allow`."""
+
         def check() -> None:
+            groups = fetch(self.port, "/api/v1/rules")["data"]["groups"]
+            rules = [x for group in groups for x in group["rules"]]
+            assert {x["health"] for x in rules} == {"ok"}, "some rules are not evaluated"
             up = fetch(self.port, "/api/v1/query?query=sum(up)")["data"]["result"]
             assert up and int(up[0]["value"][1]) == len(self.cluster.founders), "a scrape fails"
-            assert not (firing := self.firing()), f"alerts are firing: {firing}"
             for node in self.cluster:
                 assert not (shown := problems(node)), f"{node.name} shows {shown}"
+            active = [
+                x["labels"]
+                for rule in rules
+                for x in rule["alerts"]
+                if x["state"] == "firing" or rule["duration"] < PATIENT_ALERT_SECONDS
+            ]
+            assert not active, f"alerts are pending or firing: {active}"
 
-        # Leaders return to the preferred data centre only after its node's probation.
-        eventually(check, WAIT_SECONDS + LONGEST_PROBATION_SECONDS)
+        eventually(check)
+        self.causes = None
 
     def wait_for_members(self) -> None:
         def check() -> None:

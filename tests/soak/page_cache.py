@@ -16,19 +16,25 @@ KEYS = [f"page{i}" for i in range(30)]
 
 class PageCache:
     def __init__(self, cluster: SecureCluster, seed: int) -> None:
-        tls = ssl.create_default_context(cafile=cluster.ca_file)
-        tls.load_cert_chain(cluster.certs / "pages.crt", cluster.certs / "pages.key")
-        options = {"tls_context": tls, "connect_timeout": 2, "timeout": 2, "dead_timeout": 10}
-        # One client per data centre, so that a key is written and read through different nodes.
-        self.caches = {
-            node: PyMemcacheCache(f"127.0.0.1:{port}", {"OPTIONS": options})
-            for node, port in zip(cluster.nodes, cluster.ports("memcached"))
-        }
-        self.hits = dict.fromkeys(self.caches, 0)
+        self.cluster = cluster
+        self.deploy()
+        self.hits = dict.fromkeys(cluster.nodes, 0)
         self.rng = random.Random(seed)
         self.keys = {x: CachedKey() for x in KEYS}
         self.values = itertools.count()
         self.worker = Worker(self.step, 0.02)
+
+    def deploy(self) -> None:
+        """Loads the present certificates."""
+        certs = self.cluster.certs
+        tls = ssl.create_default_context(cafile=self.cluster.ca_file)
+        tls.load_cert_chain(certs / "pages.crt", certs / "pages.key")
+        options = {"tls_context": tls, "connect_timeout": 2, "timeout": 2, "dead_timeout": 2}
+        # One client per data centre, so that a key is written and read through different nodes.
+        self.caches = {
+            node: PyMemcacheCache(f"127.0.0.1:{port}", {"OPTIONS": options})
+            for node, port in zip(self.cluster.nodes, self.cluster.ports("memcached"))
+        }
 
     def step(self) -> None:
         node, name = self.rng.choice(list(self.caches)), self.rng.choice(KEYS)
@@ -50,11 +56,11 @@ class PageCache:
         except (MemcacheError, OSError):
             cache.close()
 
-    def progress(self, victim: str) -> dict[str, int]:
+    def progress(self) -> dict[str, int]:
         """Only hits count, because an empty cache passes every check."""
         if self.worker.failure:
             raise self.worker.failure
-        return {f"cache hits on {node}": x for node, x in self.hits.items() if node != victim}
+        return {f"cache hits on {node}": x for node, x in self.hits.items()}
 
     def stop(self) -> None:
         stop_workers([self.worker])

@@ -1,8 +1,9 @@
-"""Samples of each node's memory, disk space and file descriptors."""
+"""Samples of each node's memory, disk space, files and file IDs."""
 
 import collections
 import contextlib
 import os
+import re
 from pathlib import Path
 from typing import Any
 
@@ -11,34 +12,51 @@ import checks
 
 # The results of calls are kept for 20 minutes, which must fit into the first third of the run.
 MIN_JUDGED_SECONDS = 3600
+# What tests/chaos/hindrance.c leaks.
+PLANTED_LEAKS = "memory MB", "files", "descriptors"
 
 
-def disk_mb(folder: Path) -> float:
-    blocks = 0
+def blocks_of_files(folder: Path) -> list[int]:
+    blocks = []
     for parent, _, names in os.walk(folder):
         for name in names:
             with contextlib.suppress(FileNotFoundError):
-                blocks += Path(parent, name).stat().st_blocks
-    return blocks * 512 / 2**20
+                blocks.append(Path(parent, name).stat().st_blocks)
+    return blocks
+
+
+def measure(node: Any) -> dict[str, float]:
+    blocks = blocks_of_files(node.data)
+    metadata = (node.data / "WiredTiger.wt").read_bytes()
+    return {
+        "memory MB": memory_mb(node, "RssAnon"),
+        "disk MB": sum(blocks) * 512 / 2**20,
+        "files": len(blocks),
+        "descriptors": len(os.listdir(f"/proc/{node.process.pid}/fd")),
+        "highest file ID": max(map(int, re.findall(rb",id=([0-9]+)", metadata))),
+    }
 
 
 class ResourceUse:
-    def __init__(self) -> None:
+    def __init__(self, nodes: dict[str, Any]) -> None:
+        self.nodes = nodes
         self.samples: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
 
-    def sample(self, nodes: list[Any]) -> None:
-        for x in nodes:
-            self.samples[x.name, "memory MB"].append(memory_mb(x, "RssAnon"))
-            self.samples[x.name, "disk MB"].append(disk_mb(x.data))
-            self.samples[x.name, "descriptors"].append(len(os.listdir(f"/proc/{x.process.pid}/fd")))
+    def sample(self) -> None:
+        for name, node in self.nodes.items():
+            for resource, value in measure(node).items():
+                self.samples[name, resource].append(value)
 
-    def judge(self, seconds: float, restarted: set[str]) -> None:
-        """The memory of a restarted node mostly depends on the time since its last start."""
+    def judge(self, seconds: float, restarted: set[str], leaking: str) -> None:
+        """The node `leaking` has a planted leak, which the limits must detect."""
         for (node, resource), samples in self.samples.items():
             print(f"{node} {resource} in each third:", *checks.medians_of_thirds(samples))
         if seconds < MIN_JUDGED_SECONDS:
             print(f"Growth is not judged in runs below {MIN_JUDGED_SECONDS} s.")
             return
-        for (node, resource), samples in self.samples.items():
-            if resource != "memory MB" or node not in restarted:
-                checks.check_level(node, resource, samples)
+        growing = {x for x, samples in self.samples.items() if not checks.is_level(x[1], samples)}
+        planted = {(leaking, x) for x in PLANTED_LEAKS}
+        assert planted <= growing, f"the limits miss planted leaks: {planted - growing}"
+        # The memory of a restarted node mostly depends on the time since its last start.
+        growing -= planted | {(x, "memory MB") for x in restarted}
+        assert not growing, f"these do not level off: {sorted(growing)}"
