@@ -239,8 +239,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows of no leader for {{ $value }} partitions of linearizable keyspaces"
           action: >-
-            Requests for these partitions fail on this node. Run 'covey status' to see the voters that each one needs,
-            then start those members or fix the network between them.
+            Requests for these partitions fail on this node, unless another member can relay them to a leader. Run
+            'covey status' to see the voters that each one needs, then start those members or fix the network between them.
           runbook: docs/how-to/troubleshoot.md#a-partition-has-no-leader
 
       - alert: CoveyPartitionsDegraded
