@@ -136,6 +136,7 @@ class MembershipTest(ProcessTest):
             )
         self.assertEqual(self.members(cluster, "n1")["n3"]["run"], 0)
         cluster["n3"].start()
+        cluster.wait_until_whole()
         self.wait_until_known(cluster)
 
     def test_the_last_of_three_accuses_nobody(self):
