@@ -1,7 +1,7 @@
 """The faults of a bad year.
 
 Each fault first names the alerts that may blame it. It yields once the console and an alert report
-it, and is repaired afterwards. Applications whose name ends with the yielded text need not work.
+it, and is repaired afterwards. Applications whose name matches the yielded pattern need not work.
 """
 
 import dataclasses
@@ -51,7 +51,7 @@ class Site:
 
 
 def clients_of(node: Any) -> str:
-    return f" on {node.name}"
+    return f".* on {node.name}"
 
 
 @contextmanager
@@ -96,7 +96,7 @@ def cut_off(site: Site, node: Any) -> Iterator[str]:
 
 @contextmanager
 def break_line(site: Site, node: Any) -> Iterator[str]:
-    """Both ends still reach the third node, so their clients must be served."""
+    """Both ends still reach the third node. Only requests to the cache are not relayed."""
     far = site.other_than(node)
     for x, y in (node, far), (far, node):
         site.monitoring.allow("CoveyDataCentreGone", instance=x.name, data_centre=CENTRES[y.name])
@@ -105,7 +105,7 @@ def break_line(site: Site, node: Any) -> Iterator[str]:
     site.cluster.links.change(line, "cut", True)
     others = [x for x in site.cluster.founders if x is not far]
     site.monitoring.wait_for_report(alert, f"(Not responding|Down): {node.name}", *others)
-    yield NOBODY
+    yield f"cache hits on ({node.name}|{far.name})"
     site.cluster.links.change(line, "cut", False)
 
 

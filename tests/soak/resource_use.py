@@ -50,7 +50,8 @@ class ResourceUse:
     def judge(self, seconds: float, restarted: set[str], leaking: str) -> None:
         """The node `leaking` has a planted leak, which the limits must detect."""
         for (node, resource), samples in self.samples.items():
-            print(f"{node} {resource} in each third:", *checks.medians_of_thirds(samples))
+            if len(samples) >= 3:
+                print(f"{node} {resource} in each third:", *checks.medians_of_thirds(samples))
         if seconds < MIN_JUDGED_SECONDS:
             print(f"Growth is not judged in runs below {MIN_JUDGED_SECONDS} s.")
             return

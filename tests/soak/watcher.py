@@ -1,6 +1,7 @@
 """A thread that judges the alerts against the progress of the applications, once a second."""
 
 import json
+import re
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -44,10 +45,10 @@ class Watcher:
         return self.counts
 
     def wait_for_progress(self, excused: str = "") -> None:
-        """Does not wait for applications whose name ends with `excused`."""
+        """Does not wait for applications whose whole name matches the pattern `excused`."""
         goals = {name: count + STEPS_PER_PHASE for name, count in self.check().items()}
         for name, goal in goals.items():
-            if not (excused and name.endswith(excused)):
+            if not re.fullmatch(excused, name):
                 what = f"the count of '{name}' reaches {goal}"
                 wait_until(lambda: self.check()[name] >= goal, WAIT_SECONDS, what)
 
