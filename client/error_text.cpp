@@ -18,7 +18,9 @@ bool lacks_majority(errc code, std::string_view text) {
 bool has_own_advice(errc code, std::string_view text) {
   return (code == errc::bad_message && mentions(text, "'covey keyspace "))
          || (code == errc::behind && mentions(text, "read the key again"))
-         || (code == errc::unavailable && mentions(text, "the key's slot"))
+         || (code == errc::unavailable
+             && (mentions(text, "the key's slot")
+                 || mentions(text, "is a standby")))
          || ((code == errc::value_too_large || code == errc::bad_message)
              && mentions(text, "a keyspace with the policy"));
 }

@@ -606,8 +606,10 @@ std::variant<options, int> parse_options(int argc, const char* const* argv) {
     app.exit(request, std::cout, std::cerr);
     return 0;
   } catch (const CLI::ParseError& wrong) {
-    std::cerr << "covey: usage: " << wrong.what()
-              << ". Run 'covey --help' for usage.\n";
+    std::string text = wrong.what();
+    if (text.empty() || text.back() != '?')
+      text += '.';
+    std::cerr << "covey: usage: " << text << " Run 'covey --help' for usage.\n";
     return 2;
   }
   return result;

@@ -70,6 +70,11 @@ class RefusalTest(ErrorTextCase):
         outcome = self.covey("merged", "set-remove", "ahead", "a", "--context", context)
         self.assert_recognized(outcome, "behind", "read the key again")
 
+    def test_a_keyspace_is_a_standby(self) -> None:
+        standby = self.start_cluster(1, self.keyspaces)
+        self.done(standby.covey("keyspace", "alter", "default", "--standby", 1))
+        self.assert_recognized(standby.covey("get", "key"), "unavailable", "is a standby")
+
     def test_the_prefix_err_is_removed(self) -> None:
         self.done(self.covey("default", "put", "word", "text"))
         outcome = self.covey("default", "increment", "word")
