@@ -168,6 +168,12 @@ dynamodb_response dynamodb_connection::call(std::string_view operation,
       to_.credentials->discard();
       continue;
     }
+    // During a rotation, a key's file changes before or after the endpoint
+    // does.
+    if (x.ok())
+      *to_.has_served = true;
+    else if (x.error_type == "UnrecognizedClientException" && *to_.has_served)
+      x.what = call_result::transient;
     if (x.ok() || x.what == call_result::refused)
       return x;
     auto failed_url

@@ -34,6 +34,9 @@ struct dynamodb_endpoint {
   /// connection's wait for a hung node spares all others theirs.
   std::shared_ptr<std::atomic<size_t>> first_url
     = std::make_shared<std::atomic<size_t>>(0);
+  /// Whether any call has succeeded. Copies share it.
+  std::shared_ptr<std::atomic<bool>> has_served
+    = std::make_shared<std::atomic<bool>>(false);
 
   retry_schedule retries() const {
     return retry_schedule{retry_limit};

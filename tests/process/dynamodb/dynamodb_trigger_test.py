@@ -334,10 +334,24 @@ class TriggerTest(SdkCase):
         grants = f"--grant=dynamodb/{self.table}=read", "--grant=dynamodb/covey-triggers=write"
         function = self.function()
         self.refused(self.command("--post", function.url, "--tls-ca", authority), REJECTED, "key")
-        trigger = self.start(function, COVEY_TLS_CA=authority, **add_user("mail", *grants))
+        file = cluster.home / "mail.credentials"
+
+        def store(key: dict[str, str]) -> None:
+            file.with_suffix(".new").write_text("".join(f"{x}={y}\n" for x, y in key.items()))
+            file.with_suffix(".new").rename(file)
+
+        store(add_user("mail", *grants))
+        trigger = self.start(function, "--credentials-file", file, COVEY_TLS_CA=authority)
         self.wait_for_id(trigger, function, "a")
-        trigger.stop()
         self.assertNotIn("warning", trigger.output())
+
+        # A leaked key is revoked before its successor arrives.
+        self.done(cluster.covey("user", "remove", "mail"))
+        self.put("b")
+        trigger.wait_for_output("UnrecognizedClientException")
+        store(add_user("mail", *grants))
+        self.wait_for_id(trigger, function, "b")
+        trigger.stop()
 
     def test_what_cannot_work_is_refused(self) -> None:
         absent = self.function(runs=False)
