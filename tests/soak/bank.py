@@ -30,18 +30,28 @@ RETRYABLE = {
     "TransactionConflict",
     "TransactionInProgressException",
 }
+SLOW_STEP_SECONDS = 2
+AVOIDED_SECONDS = 20
 # Workers soon try another node. The set-up and the final checks wait for a busy one.
 IMPATIENT = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attempts": 2})
 PATIENT = Config(read_timeout=WAIT_SECONDS, retries={"total_max_attempts": 10})
 
 
 def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) -> sdk.Worker:
-    """Uses the nodes in turn, so a failed step is retried in another data centre."""
+    """Uses the nodes in turn, so a failed step is retried in another data centre.
+
+    Like a load balancer, it avoids a node for a while after a slow step.
+    """
     turns = collections.deque(clients)
     turns.rotate(first)
+    avoided, avoided_until = None, 0.0
 
     def attempt() -> bool:
+        nonlocal avoided, avoided_until
         turns.rotate()
+        start = time.monotonic()
+        if turns[0] is avoided and start < avoided_until:
+            turns.rotate()
         try:
             return step(turns[0])
         except exceptions.ClientError as error:
@@ -51,6 +61,9 @@ def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) ->
             return False
         except (exceptions.ConnectionError, exceptions.HTTPClientError):
             return False
+        finally:
+            if (end := time.monotonic()) > start + SLOW_STEP_SECONDS:
+                avoided, avoided_until = turns[0], end + AVOIDED_SECONDS
 
     return sdk.Worker(attempt, 0.4)
 

@@ -1,8 +1,10 @@
 """Django's Memcached backend, which must never return a replaced or deleted value."""
 
+import functools
 import itertools
 import random
 import ssl
+import threading
 
 from django.core.cache.backends.memcached import PyMemcacheCache
 from pymemcache.exceptions import MemcacheError  # type: ignore[import]
@@ -22,7 +24,9 @@ class PageCache:
         self.rng = random.Random(seed)
         self.keys = {x: CachedKey() for x in KEYS}
         self.values = itertools.count()
-        self.worker = Worker(self.step, 0.02)
+        # The model needs one request per key at a time.
+        self.locks = {x: threading.Lock() for x in KEYS}
+        self.workers = [Worker(functools.partial(self.step, x), 0.1) for x in self.caches]
 
     def deploy(self) -> None:
         """Loads the present certificates."""
@@ -36,8 +40,16 @@ class PageCache:
             for node, port in zip(self.cluster.nodes, self.cluster.ports("memcached"))
         }
 
-    def step(self) -> None:
-        node, name = self.rng.choice(list(self.caches)), self.rng.choice(KEYS)
+    def step(self, node: str) -> None:
+        """A slow node holds up only its own client, and one key."""
+        name = self.rng.choice(KEYS)
+        if self.locks[name].acquire(blocking=False):
+            try:
+                self.request(node, name)
+            finally:
+                self.locks[name].release()
+
+    def request(self, node: str, name: str) -> None:
         cache, key, draw = self.caches[node], self.keys[name], self.rng.random()
         try:
             if draw < 0.6:
@@ -58,9 +70,9 @@ class PageCache:
 
     def progress(self) -> dict[str, int]:
         """Only hits count, because an empty cache passes every check."""
-        if self.worker.failure:
-            raise self.worker.failure
+        for worker in self.workers:
+            worker.progress()
         return {f"cache hits on {node}": x for node, x in self.hits.items()}
 
     def stop(self) -> None:
-        stop_workers([self.worker])
+        stop_workers(self.workers)
