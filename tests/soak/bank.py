@@ -30,6 +30,8 @@ RETRYABLE = {
     "TransactionConflict",
     "TransactionInProgressException",
 }
+# A later change of an account hides one that a copy of the table has lost. A receipt never changes.
+TRANSFERS_PER_RECEIPT = 5
 SLOW_STEP_SECONDS = 2
 AVOIDED_SECONDS = 20
 # Workers soon try another node. The set-up and the final checks wait for a busy one.
@@ -83,8 +85,13 @@ def items_of(client: Any, **options: Any) -> list[sdk.Item]:
     return sorted(sdk.scan(client, TABLE, **options), key=lambda x: x["id"])
 
 
+def balances_of(client: Any) -> list[sdk.Item]:
+    """All items except the receipts."""
+    return [x for x in items_of(client, ConsistentRead=True) if "balance" in x]
+
+
 def check_index(client: Any) -> None:
-    table, index = items_of(client, ConsistentRead=True), items_of(client, IndexName=INDEX)
+    table, index = balances_of(client), items_of(client, IndexName=INDEX)
     assert index == table, f"the index has {index} instead of {table}"
 
 
@@ -133,10 +140,12 @@ class Bank:
             amount = rng.randint(1, 1000)
             amounts = {teller: 1, source: -amount, target: amount}
             writes.append(checks.Write(time.time(), amounts=amounts))
-        client.transact_write_items(
-            TransactItems=[{"Update": addition(*x)} for x in writes[-1].amounts.items()],
-            ClientRequestToken=f"{teller}-{len(writes)}",
-        )
+        token = f"{teller}-{len(writes)}"
+        actions = [{"Update": addition(*x)} for x in writes[-1].amounts.items()]
+        if len(writes) % TRANSFERS_PER_RECEIPT == 0:
+            receipt = sdk.typed({"id": f"receipt-{token}", "changes": 1})
+            actions.append({"Put": {"TableName": TABLE, "Item": receipt}})
+        client.transact_write_items(TransactItems=actions, ClientRequestToken=token)
         writes[-1].acknowledged = time.time()
         return True
 
@@ -178,9 +187,8 @@ class Bank:
     def finish(self) -> None:
         def check_stream() -> None:
             self.read_stream(self.streams[0])
-            table = self.table()
-            assert self.streamed == table, f"the stream ends at {self.streamed}, not at {table}"
-            checks.check_balances(table.values(), self.histories, math.inf, math.inf)
+            checks.check_same_items("the stream", self.streamed, self.table())
+            checks.check_balances(balances_of(self.clients[0]), self.histories, math.inf, math.inf)
 
         self.stop()
         eventually(check_stream)
@@ -189,5 +197,5 @@ class Bank:
 
     def check_restored(self, cluster: SecureCluster, start: float, end: float) -> None:
         (client,) = self.connect(cluster)
-        checks.check_balances(items_of(client, ConsistentRead=True), self.histories, start, end)
+        checks.check_balances(balances_of(client), self.histories, start, end)
         eventually(lambda: check_index(client))

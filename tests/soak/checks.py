@@ -80,6 +80,11 @@ def apply_delivery(items: dict[str, Any], new: Any) -> None:
         items[new["id"]] = new
 
 
+def check_same_items(copy: str, found: dict[str, Any], table: dict[str, Any]) -> None:
+    odd = [(found.get(x), table.get(x)) for x in found | table if found.get(x) != table.get(x)]
+    assert not odd, f"{copy} and the table differ in {len(odd)} items: {odd[:10]}"
+
+
 def check_jobs(enqueued: set[int], ran: set[int], completed: list[int]) -> None:
     """A job can run again after its worker loses the lock, but it completes only once."""
     assert enqueued <= ran, f"jobs have not run: {sorted(enqueued - ran)[:20]}"

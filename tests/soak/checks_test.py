@@ -47,6 +47,11 @@ class ChecksTest(unittest.TestCase):
         self.assertEqual(items, {"a": second})
         self.assertRaises(AssertionError, checks.apply_delivery, {"a": first}, third)
 
+    def test_a_copy_has_exactly_the_items_of_its_table(self) -> None:
+        checks.check_same_items("the copy", {"a": 1}, {"a": 1})
+        for copy in {"b": 1}, {"a": 2}, {"a": 1, "b": 1}, dict[str, int]():
+            self.assertRaises(AssertionError, checks.check_same_items, "the copy", copy, {"a": 1})
+
     def test_an_outage_needs_an_alert_that_names_its_cause(self) -> None:
         cause = {"alertname": "CoveyNodeSick", "instance": "n1"}
 

@@ -45,10 +45,7 @@ class TableTrigger:
         self.service.start()
 
     def check_caught_up(self, table: dict[str, sdk.Item]) -> None:
-        def check() -> None:
-            assert self.items == table, f"the trigger ends at {self.items}, not at {table}"
-
-        eventually(check)
+        eventually(lambda: checks.check_same_items("the trigger", self.items.copy(), table))
 
     def close(self) -> None:
         self.service.kill()

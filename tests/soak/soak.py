@@ -3,6 +3,7 @@
 import argparse
 import functools
 import itertools
+import math
 import random
 import shutil
 import time
@@ -20,7 +21,7 @@ from tests.harness.programs import BIN, COVEYD
 import faults
 from backup import Backup
 from bank import Bank
-from checks import MAX_UNREPORTED_SECONDS
+from checks import MAX_UNREPORTED_SECONDS, check_same_items
 from chores import Chores
 from consumers import TableCopy, TableTrigger
 from deployment import RELEASE, Deployment, SecureCluster
@@ -174,9 +175,10 @@ class Soak:
         table = self.bank.table()
         self.trigger.check_caught_up(table)
         self.copy.finish()
-        assert self.bank.table(self.copy_target) == table, "the table's copy differs"
+        check_same_items("the copy", self.bank.table(self.copy_target), table)
         self.backup.promote_standby()
-        assert self.bank.table(self.standby) == table, "the standby's table differs"
+        check_same_items("the standby", self.bank.table(self.standby), table)
+        self.bank.check_restored(self.standby, math.inf, math.inf)
 
     def check_restore(self, moment: float) -> None:
         report(f"restore to {time.strftime('%H:%M:%S', time.localtime(moment))}")
