@@ -1,6 +1,7 @@
 """The soak test's continuous backup, its standby, and a restore into a new cluster."""
 
 import json
+import re
 import secrets
 import time
 from typing import Any
@@ -12,6 +13,8 @@ from deployment import WAIT_SECONDS, SecureCluster
 # The keyspace of the tables is compared through the DynamoDB port, because nodes change its
 # internal rows in the background.
 COMPARED_KEYSPACES = "default", "db1", "sessions"
+# The warnings with which the archiver and the follower repair a wrong point or a wrong standby.
+REPAIR = r"warning: (the check of|keyspace \S+ (differs from its point|has lost|has \d+ keys))"
 
 
 def contents(cluster: SecureCluster, keyspace: str) -> set[str]:
@@ -41,6 +44,23 @@ class Backup:
     def close(self) -> None:
         self.archiver.kill()
         self.follower.kill()
+
+    def wait_for_standby(self) -> None:
+        """A promotion applies the missing points, so it would hide a follower that is stuck."""
+
+        def newest(service: Service, keyspace: str) -> int:
+            return max((int(x["point"]) for x in service.points(keyspace)), default=0)
+
+        for name in "default", "dynamodb":
+            goal = newest(self.archiver, name)
+            what = f"the standby has point {goal} of {name}"
+            wait_until(lambda: newest(self.follower, name) >= goal, WAIT_SECONDS, what)
+
+    def check_no_repairs(self) -> None:
+        """No fault touches the archive or the standby, so a repair there has hidden a bug."""
+        lines = (self.archiver.log() + self.follower.log()).splitlines()
+        repairs = [x for x in lines if re.search(REPAIR, x)]
+        assert not repairs, f"the archive or the standby was wrong: {repairs[:10]}"
 
     def promote_standby(self) -> None:
         """A planned switch, which loses nothing. The applications must have stopped."""

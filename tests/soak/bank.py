@@ -1,6 +1,7 @@
 """A boto3 application: transfers in transactions, an audit, a global index and a stream reader."""
 
 import collections
+import contextlib
 import functools
 import math
 import random
@@ -14,6 +15,7 @@ from botocore import exceptions
 from botocore.config import Config
 
 from tests.harness import dynamodb_sdk as sdk
+from tests.harness.programs import wait_until
 import checks
 from deployment import WAIT_SECONDS, SecureCluster
 from monitoring import eventually
@@ -183,6 +185,19 @@ class Bank:
         """The items in the application's cluster, or in another one."""
         client = (self.connect(cluster) if cluster else self.clients)[0]
         return {x["id"]: x for x in items_of(client, ConsistentRead=True)}
+
+    def wait_until_copied(self, cluster: SecureCluster) -> None:
+        """Waits until the table in another cluster has one teller's transfers so far."""
+        teller = TELLERS[0]
+        goal = len(self.histories[teller])
+        (client,) = self.connect(cluster)
+
+        def is_copied() -> bool:
+            item = sdk.plain(client.get_item(**address(teller)).get("Item", {}))
+            return bool(item.get("balance", 0) >= goal)
+
+        with contextlib.closing(client):
+            wait_until(is_copied, WAIT_SECONDS, f"the copy has {goal} transfers of {teller}")
 
     def finish(self) -> None:
         def check_stream() -> None:

@@ -118,6 +118,8 @@ class Soak:
         end = time.monotonic() + CALM_SECONDS
         self.queue.check()
         self.copy.check_running()
+        self.bank.wait_until_copied(self.copy_target)
+        self.backup.wait_for_standby()
         time.sleep(max(0, end - time.monotonic()))
         self.watcher.check()
         report(f"  calm; the longest waits: {self.watcher.take_longest_stalls()}")
@@ -207,6 +209,7 @@ class Soak:
         self.check_consumers()
         self.check_restore(self.rng.choice(moments))
         self.resources.judge(elapsed, {x.name for x in self.restartable}, "copy")
+        self.backup.check_no_repairs()
 
 
 def main() -> None:
