@@ -35,7 +35,8 @@ from watcher import Watcher
 LOGS = BIN / "soak-logs"
 # A fault lasts long enough for an outage, and is followed by a calm period.
 MIN_FAULT_SECONDS = MAX_UNREPORTED_SECONDS + 5
-CALM_SECONDS = 10
+# A calm period begins without pending alerts, so it must outlast their usual delay of 15 s.
+CALM_SECONDS = 20
 
 
 def report(text: str) -> None:
