@@ -185,13 +185,14 @@ def flip_bits(site: Site, node: Any) -> Iterator[str]:
     def repairs(victim: Any) -> int:
         return int(site.cluster.statistic(victim.name, "damage.repaired_ranges"))
 
-    for victim in victims:
+    keys = [site.rng.randrange(COLD_KEYS) for _ in victims]
+    for victim, key in zip(victims, keys):
         site.monitoring.allow("CoveyDataDamaged", instance=victim.name)
-        if not sorted_runs.find_in_files(victim, b"<cold ", "run.*"):
+        if not sorted_runs.find_in_files(victim, sorted_runs.cold_value(key), "run.*"):
             site.cluster.run("compact", victim.name)
     before = list(map(repairs, victims))
-    for victim in victims:
-        sorted_runs.damage_cold_key(victim, site.rng.randrange(COLD_KEYS))
+    for victim, key in zip(victims, keys):
+        sorted_runs.damage_cold_key(victim, key)
         for _ in range(3):
             sorted_runs.flip_random_bit(victim, site.rng)
     yield NOBODY
