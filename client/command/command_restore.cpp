@@ -56,6 +56,8 @@ private:
   /// An exit code, if it is not clear what --continue goes on with.
   int check_begun(const backup_keyspace& ks);
   void note_begin(const backup_keyspace& ks);
+  void warn_of_deleted_keys(const backup_keyspace& ks,
+                            const wire::KeyspaceStatus& here) const;
   import_mode mode_for(const backup_keyspace& ks,
                        const wire::StatusReply& status) const;
   int fill(const backup_keyspace& ks, import_mode mode);
@@ -102,6 +104,19 @@ void restore_run::note_begin(const backup_keyspace& ks) {
                  "--continue will skip keys that were deleted.\n",
                  error.what());
   }
+}
+
+void restore_run::warn_of_deleted_keys(const backup_keyspace& ks,
+                                       const wire::KeyspaceStatus& here) const {
+  if (opts_.go_on && ks.keys != 0 && is_linearizable(here)
+      && note_of(ks).read().empty())
+    print_warning(
+      "restore",
+      "no restore of keyspace " + here.name()
+        + " was interrupted, so --continue also brings back the keys that were "
+          "deleted after the backup"
+        + (here.ordered() ? ", including stale index entries of DynamoDB tables"
+                          : ""));
 }
 
 import_mode restore_run::mode_for(const backup_keyspace& ks,
@@ -272,10 +287,12 @@ int restore_run::run() {
     if (auto code = target.make_ready(*ks, status); code != exits::done)
       return code;
   for (const auto* ks : wanted) {
-    if (const auto* here = find_keyspace(status, name_of(*ks)))
+    if (const auto* here = find_keyspace(status, name_of(*ks))) {
       target.warn_of_settings(
         *ks, uses_description_ ? settings.preview(*here) : *here,
         can_lead(ks->settings.leaders(), status));
+      warn_of_deleted_keys(*ks, *here);
+    }
     note_begin(*ks);
   }
   catch_interrupt();

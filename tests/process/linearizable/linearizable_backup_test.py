@@ -138,7 +138,9 @@ class SingleNodeTest(BackupCase):
         self.done(self.restore("default", "copy", "--continue"))
         self.assertEqual(copy.scard("huge"), HUGE)
         copy.srem("huge", 7)
-        self.done(self.restore("default", "copy", "--continue"))
+        repeated = self.restore("default", "copy", "--continue")
+        self.done(repeated)
+        self.assertIn("brings back the keys that were deleted", repeated.err)
         self.assertFalse(copy.sismember("huge", 7))
         self.done(self.cluster.covey("keyspace", "convert", "copy", "split", "--partitions", 2))
         node = self.cluster["n1"]
