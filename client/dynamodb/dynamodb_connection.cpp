@@ -127,7 +127,8 @@ table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
   const auto& type = x.error_type;
   auto cause = (type.empty() ? "" : type + ": ") + x.text;
   cause.erase(cause.find_last_not_of(".: ") + 1);
-  auto is_rejected = x.what == call_result::refused && !type.empty();
+  auto is_rejected = (x.what == call_result::refused && !type.empty())
+                     || type == "UnrecognizedClientException";
   if (is_one_of(type,
                 {"MissingAuthenticationTokenException",
                  "MissingAuthenticationToken", "UnrecognizedClientException"}))
