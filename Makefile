@@ -183,8 +183,8 @@ update-seeds: setup-all configure ## Record a seed that finds each planted bug, 
 ### Longer tests
 
 .PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test, test-guarantees, test-rollback, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test test-guarantees test-rollback test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
+test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-guarantees test-rollback test test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-guarantees
 test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
