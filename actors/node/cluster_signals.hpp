@@ -183,6 +183,9 @@ struct cluster_signals {
   /// The newest context format that all members are known to read.
   /// Written by: the runtime at start-up, and then the coordinators.
   std::atomic<uint32_t> token_format{0};
+  /// A port counts as full until this `wall_us`, because it refused a client.
+  /// Written by: the port brokers of all workers.
+  std::atomic<uint64_t> port_full_until_us{0};
   partition_signals partition_hosts;
   keyspace_meters meters;
   version_signals version;

@@ -96,6 +96,10 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     if (x.name() == "backup.point_deadline_s" && value != 0
         && value < s.clock_us() / 1'000'000)
       result.push_back("the next restore point is overdue" + advice);
+    if (x.name() == "ports.full" && value != 0)
+      result.push_back("a port of " + s.node()
+                       + " refuses clients because it has too many "
+                         "connections; see 'covey clients' and the node's log");
     if (x.name() == "backup.failing" && value != 0)
       result.push_back("the archiver or standby reports an error" + advice);
   }

@@ -3,6 +3,7 @@
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/table.hpp"
+#include "covey/client/common/unused_databases.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
 
 #include <algorithm>
@@ -228,17 +229,20 @@ std::vector<std::string> partition_survey::certificate_warnings() const {
 
 std::string partition_survey::problem_lines() const {
   std::vector<std::string> lines;
-  // Partitions that serve nothing come first.
+  // Partitions that serve nothing come first. The preset's many Redis databases
+  // are mostly unused, and must not displace the other keyspaces.
   for (auto has_leader : {false, true})
-    for (const auto& [name, partitions] : table_.keyspaces())
-      for (const auto& x : partitions) {
-        if (x.leader().empty() == has_leader)
-          continue;
-        auto problem = partition_remarks(x, locations_.better_data_centre(x));
-        if (!problem.empty())
-          lines.push_back(name + '/' + std::to_string(x.partition()) + ": "
-                          + std::move(problem) + '\n');
-      }
+    for (auto is_database : {false, true})
+      for (const auto& [name, partitions] : table_.keyspaces())
+        for (const auto& x : partitions) {
+          if (x.leader().empty() == has_leader
+              || (database_number(name) > 0) != is_database)
+            continue;
+          auto problem = partition_remarks(x, locations_.better_data_centre(x));
+          if (!problem.empty())
+            lines.push_back(name + '/' + std::to_string(x.partition()) + ": "
+                            + std::move(problem) + '\n');
+        }
   std::string result = lines.empty() ? "" : "\n";
   for (size_t i = 0; i < std::min(lines.size(), max_problem_lines); ++i)
     result += lines[i];

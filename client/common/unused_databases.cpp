@@ -10,12 +10,6 @@ namespace covey::client {
 
 namespace {
 
-/// The N of "dbN", or 0.
-int64_t database_number(const std::string& name) {
-  return name.rfind("db", 0) == 0 ? core::to_integer(name.substr(2)).value_or(0)
-                                  : 0;
-}
-
 bool has_preset_options(const wire::KeyspaceStatus& ks,
                         const wire::KeyspaceStatus& first) {
   for (const auto& option : core::keyspace_options()) {
@@ -36,6 +30,11 @@ bool has_preset_options(const wire::KeyspaceStatus& ks,
 }
 
 } // namespace
+
+int64_t database_number(const std::string& name) {
+  return name.rfind("db", 0) == 0 ? core::to_integer(name.substr(2)).value_or(0)
+                                  : 0;
+}
 
 std::vector<std::string> take_unused_databases(wire::StatusReply& status) {
   auto& all = *status.mutable_keyspaces();

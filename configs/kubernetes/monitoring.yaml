@@ -42,15 +42,24 @@ spec:
       - alert: CoveyNodeSilent
         annotations:
           action: Check its log (/var/log/covey/covey.log, or the container's output)
-            and restart it. If its disk or machine is permanently lost, replace the node
-            or run 'covey remove NAME'. Keys stay available while a majority of their
-            replicas is up.
+            and restart it. If its disk or machine is permanently lost, replace the node.
+            Keys stay available while a majority of their replicas is up.
           runbook: docs/how-to/recover.md#restart-a-failed-node
           summary: '{{ $labels.instance }} is not responding to scrapes'
         expr: up{job="covey"} == 0
         for: 2m
         labels:
           severity: page
+      - alert: CoveyNodeRestarts
+        annotations:
+          action: Read its log before each start. If the log names no error, check whether
+            the kernel or the container's memory limit has killed the process.
+          runbook: docs/how-to/recover.md#restart-a-failed-node
+          summary: '{{ $labels.instance }} has restarted {{ $value }} times within an
+            hour'
+        expr: resets(covey_uptime_seconds[1h]) > 3
+        labels:
+          severity: ticket
       - alert: CoveyMemberUnreachable
         annotations:
           action: Run 'covey members'. If no node can reach the member, it is down and
@@ -91,7 +100,7 @@ spec:
           action: 'Run ''covey members'' to find nodes that are down or have a full disk,
             and ''covey clients'' on this node to find its busiest clients. The outcome
             "refused" means overload: add nodes or reduce the load.'
-          runbook: docs/how-to/troubleshoot.md#requests-fail-with-overloaded
+          runbook: docs/how-to/troubleshoot.md#requests-fail
           summary: '{{ $labels.instance }}: over 1% of {{ $labels.verb }}s in {{ $labels.keyspace
             }} end as {{ $labels.outcome }}'
         expr: |-
@@ -116,6 +125,17 @@ spec:
         for: 2m
         labels:
           severity: page
+      - alert: CoveyPortFull
+        annotations:
+          action: Run 'covey --node HOST:PORT clients' to find an application that leaks
+            connections. Restart it, or raise the port's limit, which the node's log names.
+          runbook: docs/how-to/troubleshoot.md#a-port-is-full
+          summary: '{{ $labels.instance }} refuses clients because a port has too many
+            connections'
+        expr: covey_ports_full > 0
+        for: 2m
+        labels:
+          severity: page
       - alert: CoveyConversionBlocked
         annotations:
           action: Add disk space or delete keys. The node's log says how much is needed.
@@ -128,9 +148,9 @@ spec:
           severity: ticket
       - alert: CoveySlow
         annotations:
-          action: Compare CPU and disk load across the nodes. If one node is slow, stop
-            it so that the others take over. If all are slow, add nodes or reduce the
-            load.
+          action: The cause can be on another node. Run 'covey top --once' to find an
+            expensive script, command or key, and 'covey status' to find a sick node.
+            If all nodes are busy, add nodes or reduce the load.
           runbook: docs/how-to/troubleshoot.md#requests-are-slow
           summary: '{{ $labels.instance }}: p99 latency is above 500 ms'
         expr: |-
@@ -141,9 +161,8 @@ spec:
           severity: ticket
       - alert: CoveyDiskFillsUp
         annotations:
-          action: A node with a full disk rejects writes but still serves reads. Free
-            some space, add a node, or set a default TTL with 'covey keyspace alter NAME
-            --ttl-s SECONDS'.
+          action: A node with a full disk rejects writes but still serves reads. Grow
+            the file system, delete data, or add a node.
           runbook: docs/how-to/troubleshoot.md#a-disk-is-full
           summary: '{{ $labels.instance }}: the disk has less than 2 GB free or is predicted
             to fill within a day'
@@ -151,6 +170,16 @@ spec:
           covey_engine_disk_free_bytes < 2e9 or (predict_linear(covey_engine_disk_free_bytes[6h], 86400) < 0
             and covey_engine_disk_free_bytes < max_over_time(covey_engine_disk_free_bytes[1d]) / 2)
         for: 15m
+        labels:
+          severity: page
+      - alert: CoveyDiskFull
+        annotations:
+          action: The node still serves reads and deletes. Grow the file system, delete
+            data, or add a node. Never delete files in the data directory.
+          runbook: docs/how-to/troubleshoot.md#a-disk-is-full
+          summary: '{{ $labels.instance }} rejects writes because its disk is full'
+        expr: covey_disk_full > 0
+        for: 1m
         labels:
           severity: page
       - alert: CoveyStorageFails
@@ -365,6 +394,17 @@ spec:
           runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
           summary: '{{ $labels.instance }}: over 10 failed logins per minute'
         expr: rate(covey_access_failed_logins_total[5m]) * 60 > 10
+        for: 10m
+        labels:
+          severity: ticket
+      - alert: CoveyAccessDenied
+        annotations:
+          action: Look for the refusals in the audit log. Update the access key of the
+            application, or grant its user the missing right.
+          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
+          summary: '{{ $labels.instance }}: over 10 requests per minute lack a right or
+            a valid DynamoDB key'
+        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
         for: 10m
         labels:
           severity: ticket

@@ -15,8 +15,18 @@ groups:
           summary: "{{ $labels.instance }} is not responding to scrapes"
           action: >-
             Check its log (/var/log/covey/covey.log, or the container's output) and restart it. If its disk or machine is
-            permanently lost, replace the node or run 'covey remove NAME'. Keys stay available while a majority of their
-            replicas is up.
+            permanently lost, replace the node. Keys stay available while a majority of their replicas is up.
+          runbook: docs/how-to/recover.md#restart-a-failed-node
+
+      # A node that restarts quickly is never silent for long enough.
+      - alert: CoveyNodeRestarts
+        expr: resets(covey_uptime_seconds[1h]) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour"
+          action: >-
+            Read its log before each start. If the log names no error, check whether the kernel or the container's
+            memory limit has killed the process.
           runbook: docs/how-to/recover.md#restart-a-failed-node
 
       - alert: CoveyMemberUnreachable
@@ -70,7 +80,7 @@ groups:
           action: >-
             Run 'covey members' to find nodes that are down or have a full disk, and 'covey clients' on this node to
             find its busiest clients. The outcome "refused" means overload: add nodes or reduce the load.
-          runbook: docs/how-to/troubleshoot.md#requests-fail-with-overloaded
+          runbook: docs/how-to/troubleshoot.md#requests-fail
 
       - alert: CoveyPortFails
         expr: covey_ports_failing > 0
@@ -82,6 +92,17 @@ groups:
             All their requests fail. Run 'covey --node HOST:PORT status', which names each port and the command that
             fixes it.
           runbook: docs/how-to/keyspaces.md#serve-a-keyspace-on-a-port
+
+      - alert: CoveyPortFull
+        expr: covey_ports_full > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses clients because a port has too many connections"
+          action: >-
+            Run 'covey --node HOST:PORT clients' to find an application that leaks connections. Restart it, or raise
+            the port's limit, which the node's log names.
+          runbook: docs/how-to/troubleshoot.md#a-port-is-full
 
       - alert: CoveyConversionBlocked
         expr: covey_engine_conversion_blocked > 0
@@ -102,8 +123,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: p99 latency is above 500 ms"
           action: >-
-            Compare CPU and disk load across the nodes. If one node is slow, stop it so that the others take over. If
-            all are slow, add nodes or reduce the load.
+            The cause can be on another node. Run 'covey top --once' to find an expensive script, command or key, and
+            'covey status' to find a sick node. If all nodes are busy, add nodes or reduce the load.
           runbook: docs/how-to/troubleshoot.md#requests-are-slow
 
       # The trend alone would take a short import for a day of growth, so the free space must also have halved.
@@ -117,8 +138,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the disk has less than 2 GB free or is predicted to fill within a day"
           action: >-
-            A node with a full disk rejects writes but still serves reads. Free some space, add a node, or set a default
-            TTL with 'covey keyspace alter NAME --ttl-s SECONDS'.
+            A node with a full disk rejects writes but still serves reads. Grow the file system, delete data, or add a
+            node.
+          runbook: docs/how-to/troubleshoot.md#a-disk-is-full
+
+      # The reserve of a large store exceeds 2 GB, and a full disk has no trend.
+      - alert: CoveyDiskFull
+        expr: covey_disk_full > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes because its disk is full"
+          action: >-
+            The node still serves reads and deletes. Grow the file system, delete data, or add a node. Never delete
+            files in the data directory.
           runbook: docs/how-to/troubleshoot.md#a-disk-is-full
 
       - alert: CoveyStorageFails
@@ -332,6 +365,17 @@ groups:
             block the client's address if it is guessing passwords.
           runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
 
+      - alert: CoveyAccessDenied
+        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: over 10 requests per minute lack a right or a valid DynamoDB key"
+          action: >-
+            Look for the refusals in the audit log. Update the access key of the application, or grant its user the
+            missing right.
+          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
+
       # All nodes report the same usage and backup time. The join with covey_node_info gives one alert per cluster, also
       # when Prometheus scrapes several. A quota of 0 means none.
       - alert: CoveyKeyspaceNearQuota
@@ -419,7 +463,6 @@ groups:
             The list replaces all tables' quotas; 'covey describe' prints the current one.
           runbook: docs/how-to/sharing.md#when-it-reaches-a-quota
 
-      # The nodes compute the lag, so it also grows while every copy of the trigger is dead.
       # A deleted table has no metrics of its own.
       - alert: CoveyStreamTrimmed
         expr: >-
@@ -434,6 +477,7 @@ groups:
             or the table's tags covey:stream-mb and covey:stream-retention-s.
           runbook: docs/how-to/dynamodb.md#size-a-stream
 
+      # The nodes compute the lag, so it also grows while every copy of the trigger is dead.
       - alert: CoveyTriggerBehind
         expr: >-
           max by (cluster, keyspace, table, trigger) (

@@ -92,6 +92,13 @@ constexpr member_rule member_rules[] = {
    [](const member_facts& m) {
      return m["ports.failing"] != 0;
    }},
+  {severity::critical, "A port refuses clients",
+   "It has too many connections. Run `covey clients` against the node to find "
+   "an application that leaks them, or raise the port's limit.",
+   "troubleshoot.md#a-port-is-full",
+   [](const member_facts& m) {
+     return m["ports.full"] != 0;
+   }},
   {severity::critical, "Disk full",
    "The node rejects writes but still serves reads. Free some space, delete "
    "data or add a node.",
@@ -330,7 +337,7 @@ void find_in_topology(const wire::StatusReply& status, cluster_health& out) {
         {severity::critical, "Data centre unreachable: " + x.name,
          "If its nodes are running, fix the network. The other data centres "
          "keep serving LOCAL consistency levels and store hints.",
-         "failover.md"});
+         "recover.md#handle-a-data-centre-outage"});
   }
   auto members = static_cast<size_t>(status.members_size());
   if (2 * reachable <= members)

@@ -237,10 +237,22 @@ void port_broker::welcome(accepted_client accepted) {
   if (session)
     return connections_.add(std::move(socket), descriptor, std::move(session),
                             std::move(accepted.admission));
+  report_full_port();
   auto text = protocol_.reject_client();
   self_.write(x, text.size(), text.data());
   self_.flush(x);
   self_.close(x);
+}
+
+void port_broker::report_full_port() {
+  constexpr uint64_t minute_us = 60'000'000;
+  const auto& node = worker_.node;
+  auto now_us = node->wall_us();
+  if (node->cluster.port_full_until_us.exchange(now_us + minute_us) <= now_us)
+    node->log->warn("{0}-gateway: refusing clients because the port has too "
+                    "many connections; 'covey clients' lists them, and the "
+                    "setting {0}.clients is the limit",
+                    config_.protocol);
 }
 
 void port_broker::receive(const caf::io::new_data_msg& x) {

@@ -92,6 +92,8 @@ private:
   core::time_slicer make_slicer();
   network::middleman_config connection_settings();
   void welcome(accepted_client accepted);
+  /// Logs only the first refusal after a minute without any.
+  void report_full_port();
   void receive(const caf::io::new_data_msg& x);
   /// The wait for a time slice after `arrived_us` makes no response late.
   void take_answers(std::vector<client_answer> answers, size_t first,

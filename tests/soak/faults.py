@@ -165,7 +165,8 @@ def fill_disk(site: Site, node: Any) -> Iterator[str]:
     """The free space falls below the node's reserve. Then another program takes the rest."""
     site.allow_down(node)
     site.monitoring.allow("CoveyStorageFails", instance=node.name)
-    alert = site.monitoring.allow("CoveyDiskFillsUp", instance=node.name)
+    site.monitoring.allow("CoveyDiskFillsUp", instance=node.name)
+    alert = site.monitoring.allow("CoveyDiskFull", instance=node.name)
     disk = site.cluster.disks[node.name]
     disk.leave_free(200)
     site.monitoring.wait_for_report(alert, f"Disk full: {node.name}")

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import socket
 import unittest
 
 from tests.harness import memcached
@@ -109,6 +110,36 @@ class ServedPortsTest(PresetCase):
         removed = self.keyspace("remove", "dynamodb", "--yes")
         self.done(removed)
         self.assertIn("dynamodb cannot serve", removed.err)
+
+    def test_a_full_port_shows_in_the_metrics_the_console_the_status_and_the_log(self):
+        for name in "redis", "memcached", "dynamodb":
+            with self.subTest(name):
+                node = self.start_preset(1, **{f"{name}.clients": 1})["n1"]
+                self.assertIn("covey_ports_full 0", self.http("/metrics")[1])
+                for _ in range(4):
+                    address = "127.0.0.1", node.knobs[f"{name}.port"]
+                    last = self.enterContext(socket.create_connection(address, WAIT_SECONDS))
+                self.assertRegex(last.recv(1000), b"(?i)max number|too many|ServiceUnavailable")
+                self.assertIn("covey_ports_full 1", self.http("/metrics")[1])
+                self.assertIn("refuses clients", str(self.cluster.status("n1")["warnings"]))
+                wait_until(
+                    lambda: "A port refuses clients" in self.http("/cluster.json")[1],
+                    WAIT_SECONDS,
+                    "the console's finding",
+                )
+                node.terminate()
+                self.assertEqual(node.log_text().count(f"the setting {name}.clients"), 1)
+
+    def test_a_lost_majority_shows_for_the_main_keyspaces_before_the_unused_databases(self):
+        cluster = self.start_preset(3)
+        cluster["n2"].kill()
+        cluster["n3"].kill()
+        problems = b"\ndefault/0: ", b"\ndynamodb/0: "
+        wait_until(
+            lambda: all(x in cluster.covey("status", via="n1").out for x in problems),
+            WAIT_SECONDS,
+            "the problems of both keyspaces",
+        )
 
     def test_a_later_node_joins_with_the_same_flags(self):
         self.start_preset(1, is_secure=True)

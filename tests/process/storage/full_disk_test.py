@@ -37,6 +37,7 @@ class FullDiskTest(MergeableCase):
             return all(f"the disk of {x} is full" in log for x in ("n1", "n2"))
 
         self.wait(is_known, "n3 learns of both full disks")
+        self.assertEqual([cluster.statistic(x.name, "disk.full") for x in cluster], [1, 1, 0])
         self.assertRegex(self.client(cluster["n3"])("SET refused value"), "^-.*disk_full")
         self.assertIsNone(self.client(cluster["n3"], "ALL")("GET refused"))
 
