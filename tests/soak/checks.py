@@ -136,9 +136,10 @@ class AlertJudge:
         for name, count in progress.items():
             last, since = self.advanced.setdefault(name, (count, now))
             if count > last:
-                stall = now - since
-                assert stall <= MAX_UNREPORTED_SECONDS or self.reported > since, (
-                    f"'{name}' made no progress for {stall:.0f} s, and no alert named the cause"
+                stall, unreported = now - since, now - max(since, self.reported)
+                assert unreported <= MAX_UNREPORTED_SECONDS, (
+                    f"'{name}' made no progress for {stall:.0f} s, "
+                    f"and no alert named the cause in the last {unreported:.0f} s"
                 )
                 self.stalls[name] = max(stall, self.stalls.get(name, 0))
                 self.advanced[name] = count, now

@@ -65,6 +65,7 @@ class ChecksTest(unittest.TestCase):
         outage(10)
         outage(11, cause | {"cause": "disk"})
         self.assertRaises(AssertionError, outage, 11)
+        self.assertRaises(AssertionError, outage, 12, cause)
         self.assertRaises(AssertionError, outage, 11, {"alertname": "CoveyRequestsFail"})
         self.assertRaises(AssertionError, outage, 2, cause | {"instance": "n2"})
 
