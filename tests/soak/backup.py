@@ -1,6 +1,7 @@
 """The soak test's continuous backup, its standby, and a restore into a new cluster."""
 
 import json
+import math
 import re
 import secrets
 import time
@@ -20,7 +21,9 @@ REPAIR = r"warning: (the check of|keyspace \S+ (differs from its point|has lost|
 def contents(cluster: SecureCluster, keyspace: str) -> set[str]:
     """Omits keys that are about to expire, such as the locks of jobs."""
     records: list[Any] = json_lines(cluster.run("--keyspace", keyspace, "export"))
-    return {json.dumps(x, sort_keys=True) for x in records if not any("expire" in y for y in x)}
+    soon_ms = (time.time() + 600) * 1000
+    lasting = [x for x in records if x.get("expires_at_ms", math.inf) > soon_ms]
+    return {json.dumps(x, sort_keys=True) for x in lasting}
 
 
 class Backup:

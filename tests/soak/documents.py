@@ -18,6 +18,8 @@ LINEARIZABLE = "db1"
 COLD_KEYS = 1000
 # A new document is read back and deleted after this many further writes.
 HOT_KEYS = 100
+# No document expires during the test, but a standby must keep the times.
+HOT_TTL_SECONDS = 86_400
 BATCH = 100
 
 
@@ -79,7 +81,8 @@ class Documents:
         """A leaderless read can miss a write for a while. A lost write stops all progress."""
         number = self.written[keyspace]
         old = number - HOT_KEYS
-        commands = client.pipeline(transaction=False).set(f"hot:{number}", cold_value(number))
+        commands = client.pipeline(transaction=False)
+        commands.set(f"hot:{number}", cold_value(number), ex=HOT_TTL_SECONDS)
         _, value, _ = commands.get(f"hot:{old}").delete(f"hot:{old - 1}").execute()
         if old >= 0 and value != cold_value(old):
             assert keyspace != LINEARIZABLE and value is None, f"hot:{old} is {value!r:.80}"
