@@ -23,6 +23,8 @@ from monitoring import Monitoring
 NOBODY = ""
 # The exit code of a node that has no space at all.
 NO_SPACE = 70
+# A full node refuses writes, so it may need no new block until its next checkpoint.
+FULL_DISK_SECONDS = 75
 SLOW_ROUND_TRIP_SECONDS = 1.5
 
 
@@ -170,11 +172,16 @@ def fill_disk(site: Site, node: Any) -> Iterator[str]:
     disk = site.cluster.disks[node.name]
     disk.leave_free(200)
     site.monitoring.wait_for_report(alert, f"Disk full: {node.name}")
-    disk.fill()
+    end = time.monotonic() + FULL_DISK_SECONDS
+    while time.monotonic() < end and not node.ended_by_itself():
+        disk.fill()
+        time.sleep(0.2)
     yield clients_of(node)
     disk.make_room()
     if node.ended_by_itself():
         assert (code := node.wait()) == NO_SPACE, f"{node.name} has exited with {code}"
+        log = node.log.read_bytes()[node.log_start:]
+        assert b"No space left" in log, f"{node.name} has crashed for another reason"
         site.cluster.start_node(node)
 
 
