@@ -145,6 +145,9 @@ def flap(site: Site, node: Any) -> Iterator[str]:
 
 def sick_disk(site: Site, node: Any, marker: Any) -> Iterator[str]:
     alert = site.monitoring.allow("CoveyNodeSick", instance=node.name, cause="disk")
+    # A scrape waits for the engine's statistics for up to 2 s. That exceeds the timeout of this
+    # test's frequent scrapes, but not Prometheus's default of 10 s.
+    site.monitoring.allow("CoveyNodeSilent", instance=node.name)
     marker.touch()
     problem = f"(Disk stalled|Sick because of a slow disk): {node.name}"
     site.monitoring.wait_for_report(alert, problem)
