@@ -1,5 +1,6 @@
 """The two services that follow the bank's table: a trigger, and a copy into another cluster."""
 
+import shutil
 from typing import Any
 
 from tests.harness import dynamodb_sdk as sdk
@@ -22,7 +23,9 @@ class TableTrigger:
         self.function = Function(self.handle)
         self.function.start()
         source = "--endpoint-url", endpoints(cluster), "--poll-ms", 200
-        key = "--credentials-file", cluster.home / "hooks.credentials"
+        # A rotation moves the description's file away, so an application has its own copy.
+        self.key_files = cluster.home / "hooks.credentials", cluster.home / "trigger.credentials"
+        key = "--credentials-file", shutil.copy(*self.key_files)
         target = "--post", self.function.url
         self.service = Service(cluster, "trigger", TABLE, *source, *key, *target)
 
@@ -42,6 +45,7 @@ class TableTrigger:
     def deploy(self) -> None:
         """Restarts the trigger, which loads the present access key and CA."""
         self.service.stop()
+        shutil.copy(*self.key_files)
         self.service.start()
 
     def check_caught_up(self, table: dict[str, sdk.Item]) -> None:
