@@ -397,17 +397,6 @@ spec:
         for: 10m
         labels:
           severity: ticket
-      - alert: CoveyAccessDenied
-        annotations:
-          action: Look for the refusals in the audit log. Update the access key of the
-            application, or grant its user the missing right.
-          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
-          summary: '{{ $labels.instance }}: over 10 requests per minute lack a right or
-            a valid DynamoDB key'
-        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
-        for: 10m
-        labels:
-          severity: ticket
       - alert: CoveyKeyspaceNearQuota
         annotations:
           action: Delete data, or raise the quota with 'covey keyspace alter NAME --max-mb

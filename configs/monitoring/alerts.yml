@@ -365,17 +365,6 @@ groups:
             block the client's address if it is guessing passwords.
           runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
 
-      - alert: CoveyAccessDenied
-        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.instance }}: over 10 requests per minute lack a right or a valid DynamoDB key"
-          action: >-
-            Look for the refusals in the audit log. Update the access key of the application, or grant its user the
-            missing right.
-          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
-
       # All nodes report the same usage and backup time. The join with covey_node_info gives one alert per cluster, also
       # when Prometheus scrapes several. A quota of 0 means none.
       - alert: CoveyKeyspaceNearQuota

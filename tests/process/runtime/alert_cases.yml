@@ -210,11 +210,9 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="CoveyPortFails",instance="missing"}', value: 1}]
 
-  - name: a full disk, a full port, a crash loop and a wrong key are reported, but not a burst or a rollback
+  - name: a full disk, a full port and a crash loop are reported, but not a burst or a rollback
     interval: 1m
     input_series:
-      - {series: 'covey_access_denied_requests_total{instance="key"}', values: 0+60x50}
-      - {series: 'covey_access_denied_requests_total{instance="burst"}', values: 0x43 600x6}
       - {series: 'covey_disk_full{instance="disk"}', values: 1x50}
       - {series: 'covey_engine_disk_free_bytes{instance="disk"}', values: 20e9x50}
       - {series: 'covey_ports_full{instance="leak"}', values: 0x40 1x9}
@@ -225,7 +223,6 @@ tests:
       - expr: *firing_nodes
         eval_time: 50m
         exp_samples:
-          - {labels: '{alertname="CoveyAccessDenied",instance="key"}', value: 1}
           - {labels: '{alertname="CoveyDiskFull",instance="disk"}', value: 1}
           - {labels: '{alertname="CoveyNodeRestarts",instance="loop"}', value: 1}
           - {labels: '{alertname="CoveyPortFull",instance="leak"}', value: 1}
