@@ -108,12 +108,14 @@ std::optional<reply> port_access::refusal(const redis_client& client,
   auto is_valid = request.is_valid();
   if (!is_valid && (may.is_known() || spec->has(flag::no_auth)))
     return std::nullopt;
-  auto error = client.rights->refusal(
-    is_valid ? redis_rules().find(*spec, arguments) : nullptr, arguments,
-    database);
+  const auto* rule = is_valid ? redis_rules().find(*spec, arguments) : nullptr;
+  auto error = client.rights->refusal(rule, arguments, database);
   if (!error)
     return std::nullopt;
-  node_.audit(entry_for(client, audit_entry::kind::refusal, *error));
+  // No right would help with an unknown subcommand. Client libraries try some
+  // on every new connection, such as CLIENT MAINT_NOTIFICATIONS.
+  if (rule != nullptr || !may.is_known())
+    node_.audit(entry_for(client, audit_entry::kind::refusal, *error));
   return reply::error(std::move(*error));
 }
 

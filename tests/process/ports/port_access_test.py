@@ -108,6 +108,7 @@ class PortAccessTest(RedisCase):
         self.assertIn("app", [x[0] for x in self.cluster.client_labels("n2", "redis")])
         self.check_scripts()
         self.check_monitor()
+        self.check_unknown_subcommand()
         self.check_http()
         self.check_pubsub(early)
         self.check_revocation(early)
@@ -162,6 +163,13 @@ class PortAccessTest(RedisCase):
             self.client("n1", "app").get("k")
             monitor.send_command("PING")
             self.assertEqual(monitor.read_response(), b"PONG")
+
+    def check_unknown_subcommand(self) -> None:
+        """ioredis sends this command on each connection. It is not a denied request."""
+        before = self.cluster.statistic("n1", "access.denied_requests")
+        with self.assertRaisesRegex(redis.ResponseError, "unsupported subcommand"):
+            self.client("n1", "app").execute_command("CLIENT", "MAINT_NOTIFICATIONS", "ON")
+        self.assertEqual(self.cluster.statistic("n1", "access.denied_requests"), before)
 
     def check_http(self) -> None:
         self.assertEqual(self.http_status("/health/ready"), 200)
