@@ -105,9 +105,9 @@ spec:
             }} end as {{ $labels.outcome }}'
         expr: |-
           sum by (instance, keyspace, verb, outcome) (
-            rate(covey_request_duration_seconds_count{outcome=~"failed|timed_out|refused"}[5m]))
+            rate(covey_request_duration_seconds_count{outcome=~"failed|timed_out|refused"}[2m]))
           / ignoring (outcome) group_left sum by (instance, keyspace, verb) (
-            rate(covey_request_duration_seconds_count[5m])) > 0.01
+            rate(covey_request_duration_seconds_count[2m])) > 0.01
           unless on (instance, keyspace, outcome) label_replace(
             rate(covey_keyspace_quota_rejections_total[5m]) > 0 or rate(covey_table_quota_rejections_total[5m]) > 0,
             "outcome", "refused", "", "")
@@ -394,6 +394,17 @@ spec:
           runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
           summary: '{{ $labels.instance }}: over 10 failed logins per minute'
         expr: rate(covey_access_failed_logins_total[5m]) * 60 > 10
+        for: 10m
+        labels:
+          severity: ticket
+      - alert: CoveyAccessDenied
+        annotations:
+          action: Look for the refusals in the audit log. Update the access key of the
+            application, or grant its user the missing right.
+          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
+          summary: '{{ $labels.instance }}: over 10 requests per minute lack a right or
+            a valid DynamoDB key'
+        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
         for: 10m
         labels:
           severity: ticket

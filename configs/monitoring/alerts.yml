@@ -64,12 +64,13 @@ groups:
           runbook: docs/how-to/monitor.md#monitor-several-data-centres
 
       # Requests beyond a quota also end as "refused". They have alerts of their own.
+      # The window is shorter than the delay, so a brief outage that has ended pages nobody.
       - alert: CoveyRequestsFail
         expr: >-
           sum by (instance, keyspace, verb, outcome) (
-            rate(covey_request_duration_seconds_count{outcome=~"failed|timed_out|refused"}[5m]))
+            rate(covey_request_duration_seconds_count{outcome=~"failed|timed_out|refused"}[2m]))
           / ignoring (outcome) group_left sum by (instance, keyspace, verb) (
-            rate(covey_request_duration_seconds_count[5m])) > 0.01
+            rate(covey_request_duration_seconds_count[2m])) > 0.01
           unless on (instance, keyspace, outcome) label_replace(
             rate(covey_keyspace_quota_rejections_total[5m]) > 0 or rate(covey_table_quota_rejections_total[5m]) > 0,
             "outcome", "refused", "", "")
@@ -363,6 +364,17 @@ groups:
           action: >-
             Look for the failed logins in the node's log. Update the credentials of a misconfigured application, or
             block the client's address if it is guessing passwords.
+          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
+
+      - alert: CoveyAccessDenied
+        expr: rate(covey_access_denied_requests_total[5m]) * 60 > 10
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: over 10 requests per minute lack a right or a valid DynamoDB key"
+          action: >-
+            Look for the refusals in the audit log. Update the access key of the application, or grant its user the
+            missing right.
           runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
 
       # All nodes report the same usage and backup time. The join with covey_node_info gives one alert per cluster, also

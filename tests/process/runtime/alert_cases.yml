@@ -70,6 +70,16 @@ tests:
           - {labels: '{keyspace="limited",outcome="failed"}', value: 1}
           - {labels: '{keyspace="other",outcome="refused"}', value: 1}
 
+  - name: lasting failures page, but an outage that ended after two minutes does not
+    interval: 1m
+    input_series:
+      - {series: 'covey_request_duration_seconds_count{instance="brief",outcome="failed"}', values: 0 0 600 1200x9}
+      - {series: 'covey_request_duration_seconds_count{instance="lasting",outcome="failed"}', values: 0 0+600x11}
+    promql_expr_test:
+      - expr: count by (instance) (count_over_time(ALERTS{alertname="CoveyRequestsFail", alertstate="firing"}[12m]))
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="lasting"}', value: 1}]
+
   - name: the newest backup that any node of a cluster knows decides, and none is no alert
     interval: 5m
     input_series:
@@ -210,9 +220,11 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="CoveyPortFails",instance="missing"}', value: 1}]
 
-  - name: a full disk, a full port and a crash loop are reported, but not a burst or a rollback
+  - name: a full disk, a full port, a crash loop and a wrong key are reported, but not a burst or a rollback
     interval: 1m
     input_series:
+      - {series: 'covey_access_denied_requests_total{instance="key"}', values: 0+60x50}
+      - {series: 'covey_access_denied_requests_total{instance="burst"}', values: 0x43 600x6}
       - {series: 'covey_disk_full{instance="disk"}', values: 1x50}
       - {series: 'covey_engine_disk_free_bytes{instance="disk"}', values: 20e9x50}
       - {series: 'covey_ports_full{instance="leak"}', values: 0x40 1x9}
@@ -223,6 +235,7 @@ tests:
       - expr: *firing_nodes
         eval_time: 50m
         exp_samples:
+          - {labels: '{alertname="CoveyAccessDenied",instance="key"}', value: 1}
           - {labels: '{alertname="CoveyDiskFull",instance="disk"}', value: 1}
           - {labels: '{alertname="CoveyNodeRestarts",instance="loop"}', value: 1}
           - {labels: '{alertname="CoveyPortFull",instance="leak"}', value: 1}
