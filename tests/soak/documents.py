@@ -21,6 +21,9 @@ HOT_KEYS = 100
 # No document expires during the test, but a standby must keep the times.
 HOT_TTL_SECONDS = 86_400
 BATCH = 100
+# Most requests must be simple reads. Otherwise a node's p99 is that of the bank's transactions,
+# which wait for each other across data centres, and CoveySlow fires without a fault.
+READS_PER_STEP = 40
 
 
 def batches(prefix: str, first: int = 0) -> Iterable[dict[str, bytes]]:
@@ -72,9 +75,12 @@ class Documents:
             return False
 
     def read(self, client: Any, keyspace: str) -> bool:
-        number = self.rng.randrange(COLD_KEYS)
-        value = client.get(f"cold:{number}")
-        assert value == cold_value(number), f"cold:{number} in {keyspace} is {value!r:.80}"
+        numbers = self.rng.sample(range(COLD_KEYS), READS_PER_STEP)
+        commands = client.pipeline(transaction=False)
+        for number in numbers:
+            commands.get(f"cold:{number}")
+        for number, value in zip(numbers, commands.execute()):
+            assert value == cold_value(number), f"cold:{number} in {keyspace} is {value!r:.80}"
         return True
 
     def write(self, client: Any, keyspace: str) -> bool:
