@@ -64,9 +64,9 @@ static void stall(void) {
     nanosleep(&step, NULL);
 }
 
-/* Leaks 1 MB and one open file per minute, however often the node syncs. */
+/* Leaks 2 MB and one open file per minute, however often the node syncs. */
 static void leak(void) {
-  enum { bytes_per_minute = 1 << 20 };
+  enum { bytes_per_minute = 2 << 20 };
   static atomic_long last_minute;
   static char* volatile leaked;
   const char* directory = getenv("COVEY_CHAOS_LEAK");

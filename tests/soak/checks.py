@@ -9,7 +9,8 @@ from typing import Any
 
 # Growth that is allowed between the middle and the last third of a run: a factor, and a constant.
 MAX_GROWTH = {
-    "memory MB": (1.05, 4),
+    # The allocator keeps part of each thread's peak, so memory rises in steps without a leak.
+    "memory MB": (1.1, 8),
     "disk MB": (1.2, 16),
     "files": (1, 8),
     "descriptors": (1, 8),

@@ -2,8 +2,10 @@
 
 import collections
 import contextlib
+import json
 import os
 import re
+import time
 from pathlib import Path
 from typing import Any
 
@@ -38,13 +40,20 @@ def measure(node: Any) -> dict[str, float]:
 
 
 class ResourceUse:
-    def __init__(self, nodes: dict[str, Any]) -> None:
-        self.nodes = nodes
+    def __init__(self, members: dict[str, Any], others: dict[str, Any], log: Path) -> None:
+        self.members = list(members)
+        self.nodes = members | others
+        self.log = log
         self.samples: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
 
     def sample(self) -> None:
-        for name, node in self.nodes.items():
-            for resource, value in measure(node).items():
+        use = {name: measure(node) for name, node in self.nodes.items()}
+        with self.log.open("a") as log:
+            print(json.dumps({"time": time.strftime("%H:%M:%S")} | use), file=log)
+        # A client's pool of connections moves to another member at each failover.
+        use["cluster"] = {"descriptors": sum(use[x].pop("descriptors") for x in self.members)}
+        for name, values in use.items():
+            for resource, value in values.items():
                 self.samples[name, resource].append(value)
 
     def judge(self, seconds: float, restarted: set[str], leaking: str) -> None:

@@ -62,7 +62,7 @@ class Soak:
         self.site = faults.Site(self.cluster, self.monitoring, self.documents, self.rng)
         self.chores = Chores(self.cluster, self.deploy)
         others = {"standby": self.standby["n1"], "copy": self.copy_target["n1"]}
-        self.resources = ResourceUse(self.cluster.nodes | others)
+        self.resources = ResourceUse(self.cluster.nodes, others, LOGS / "resources.jsonl")
         # A restart hides leaks, so one node never restarts after the upgrade.
         self.restartable = self.rng.sample(self.cluster.founders, 2)
 
