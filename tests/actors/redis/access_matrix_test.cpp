@@ -168,9 +168,21 @@ CAF_TEST(each subcommand that HELP lists has a rule) {
 }
 
 CAF_TEST(a subcommand without a rule needs the role admin) {
-  CAF_CHECK(!is_allowed("dba", "CLIENT PAUSE 1"));
-  CAF_CHECK(!is_allowed("monitor", "CLUSTER RESET"));
-  CAF_CHECK(is_allowed("admin", "CLUSTER RESET"));
+  auto error_code = [this](const std::string& user, const std::string& line) {
+    log_in(user);
+    auto answer = run(line);
+    return answer.substr(0, answer.find(' '));
+  };
+  CAF_CHECK_EQUAL(error_code("dba", "CLIENT PAUSE 1"), "-NOPERM");
+  CAF_CHECK_EQUAL(error_code("monitor", "CLUSTER RESET"), "-NOPERM");
+  CAF_CHECK_EQUAL(error_code("admin", "CLUSTER RESET"), "-ERR");
+}
+
+CAF_TEST(a subcommand without a rule is audited only before a login) {
+  log_in("dba");
+  run("CLIENT PAUSE 1");
+  CAF_CHECK_EQUAL(host.refusals, 0U);
+  CAF_CHECK(!is_allowed("stranger", "CLIENT PAUSE 1"));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
