@@ -36,7 +36,11 @@ class UpgradeTest(ProcessTest):
         self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "5s"))
         restart(COVEYD)
         if LACKS_STALE_READS:
+            # The steps of docs/reference/upgrade-notes.md for a rollback to 0.4.0.
+            cluster["n1"].knobs["storage.linearizable-runs"] = "false"
+            restart(COVEYD)
             self.done(cluster.covey("balance", "end"))
+            del cluster["n1"].knobs["storage.linearizable-runs"]
         restart(release)
 
     @unittest.skipUnless(LACKS_STALE_READS, skips.LEFT_TO_ANOTHER_RUN + "make test-upgrades")
