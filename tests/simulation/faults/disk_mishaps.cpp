@@ -1,6 +1,7 @@
 #include "covey/tests/simulation/faults/disk_mishaps.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::simulation {
 
@@ -33,6 +34,7 @@ void disk_mishaps::take_copies() {
 void disk_mishaps::begin_period(std::chrono::milliseconds duration) {
   ++periods_;
   in_effect_.reset();
+  restored_.reset();
   due_ = net_.now() + duration * (10 + net_.random()() % 60) / 100;
 }
 
@@ -53,7 +55,26 @@ bool disk_mishaps::restore(feature kind) {
       || cluster_.member(saved.node).id != saved.member)
     return false;
   cluster_.restore(saved.node, saved.copy, net_.chance(50));
+  restored_ = restored_disk{saved.node, net_.now(), std::nullopt};
   return true;
+}
+
+void disk_mishaps::replace_outdated_copy() {
+  constexpr std::chrono::seconds check_interval{20};
+  if (!restored_ || net_.now() < restored_->next_check)
+    return;
+  restored_->next_check = net_.now() + check_interval;
+  auto restored = restored_->node;
+  uint64_t refusals = 0;
+  for (host n = 0; n < cluster_.size(); ++n)
+    if (n != restored && cluster_.is_up(n))
+      refusals += cluster_.context(n).worker.total(&node_counters::outdated);
+  auto before = std::exchange(restored_->refusals, refusals);
+  if (before && refusals > *before && cluster_.is_up(restored)
+      && cluster_.context(restored).disk.doubt.is_raised()) {
+    cluster_.lose(restored, false);
+    restored_.reset();
+  }
 }
 
 } // namespace covey::simulation

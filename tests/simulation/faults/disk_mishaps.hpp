@@ -28,6 +28,10 @@ public:
   void begin_period(std::chrono::milliseconds duration);
   /// Makes the mishap happen once it is due.
   void act();
+  /// Gives the restored node an empty disk if the node stays in doubt while its
+  /// peers keep refusing values that they have purged. The manual asks the
+  /// operator to do that. Call repeatedly after the faults.
+  void replace_outdated_copy();
   /// The mishap of this period, if it has happened.
   std::optional<feature> in_effect() const {
     return in_effect_;
@@ -41,6 +45,13 @@ private:
     sim_cluster::disk_copy copy;
   };
 
+  struct restored_disk {
+    host node;
+    sim_net::time_point next_check;
+    /// The peers' count of refused values at the last check.
+    std::optional<uint64_t> refusals;
+  };
+
   bool restore(feature kind);
 
   sim_net& net_;
@@ -51,6 +62,7 @@ private:
   size_t periods_ = 0;
   sim_net::time_point due_;
   std::optional<feature> in_effect_;
+  std::optional<restored_disk> restored_;
 };
 
 } // namespace covey::simulation

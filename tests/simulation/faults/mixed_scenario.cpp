@@ -180,7 +180,8 @@ private:
     result_.covered.note(struck);
   }
 
-  /// Only the faults end: the cluster must repair everything else itself.
+  /// Only the faults end: the cluster must repair everything else itself,
+  /// except for a restored disk that holds purged values.
   bool recover() {
     storm_.calm();
     load_.drain();
@@ -225,6 +226,7 @@ private:
     do {
       net_.run_for(std::chrono::seconds{1});
       cluster_.bury();
+      mishaps_.replace_outdated_copy();
       if (!await_recovery(net_, cluster_, storm_, members_))
         return passes("the cluster does not recover " + when
                       + cluster_.hints());
