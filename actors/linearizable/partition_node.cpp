@@ -125,7 +125,7 @@ void partition_node::adopt(replica_set::view_handle view) {
       return ks.instance == instance;
     });
   });
-  if (replicas_ && !replicas_->store().failed())
+  if (replicas_)
     replicas_->adopt(view_);
 }
 

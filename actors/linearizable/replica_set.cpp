@@ -136,11 +136,13 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
     reserve_(options.reserve_bytes / options.share.workers) {
   budget_.long_operations = options.long_operations;
   auto stored = store_.load();
-  if (store_.failed())
-    return;
-  store_.load_settings(jobs);
-  for (auto& x : stored)
-    add(std::move(x));
+  if (!store_.failed()) {
+    store_.load_settings(jobs);
+    for (auto& x : stored)
+      add(std::move(x));
+  }
+  // The set needs the view even if the store has failed, because events reach
+  // it until the next turn stops it.
   adopt(std::move(view));
 }
 
@@ -222,6 +224,9 @@ void replica_set::adopt(view_handle view) {
     }
   }
   store_.commit();
+  // After a failed load, a missing replica may exist on disk.
+  if (store_.failed())
+    return;
   for (auto [instance, ks] : instances_)
     for (auto index : core::group_ids(*ks))
       if (options_.share.has({instance, index})
@@ -661,6 +666,8 @@ turn_output replica_set::run_turn(const node_conditions& now) {
 }
 
 bool replica_set::is_configured() const {
+  if (store_.failed())
+    return false;
   return std::all_of(replicas_.begin(), replicas_.end(), [this](const auto& x) {
     const auto& group = x.second.replica->raft().group();
     const auto& applied = group.entries.config_at(group.applied);

@@ -504,6 +504,26 @@ CAF_TEST(without a majority requests fail and later ones fail at once) {
   CAF_CHECK_NOT_EQUAL(x.get(via), "refused");
 }
 
+CAF_TEST(a host whose store has failed takes events until its next turn) {
+  cluster x;
+  auto broken = x.follower();
+  auto via = x.leader();
+  x.crash(broken);
+  for (auto& row : x.nodes[broken].disk->durable[storage::partition_log_table])
+    row.second.clear();
+  x.start(broken);
+  auto& host = *x.worker_of(broken, "k").host;
+  CAF_REQUIRE(host.replicas()->store().failed());
+  host.disconnected(via);
+  CAF_REQUIRE(x.decide(core::add_member{core::test::make_member("new")}));
+  host.adopt(x.views.back());
+  host.disconnected(x.newest().members() - 1);
+  CAF_CHECK(host.replicas()->report().empty());
+  CAF_CHECK(!host.replicas()->is_configured());
+  CAF_CHECK(host.run_turn({}).failure != storage::status::ok);
+  CAF_CHECK(host.replicas() == nullptr);
+}
+
 CAF_TEST(idle traffic does not grow with the number of partitions) {
   auto idle_bytes = [](uint32_t partitions) {
     cluster x{3, partitions};
