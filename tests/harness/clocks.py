@@ -15,3 +15,10 @@ def fake_clock(file: pathlib.Path) -> dict[str, str]:
         "FAKETIME_DONT_FAKE_MONOTONIC": "1",
         "DONT_FAKE_MONOTONIC": "1",
     }
+
+
+def set_clock_offset(file: pathlib.Path, offset: str) -> None:
+    """Replaces the file atomically, because libfaketime ends a process that finds it empty."""
+    draft = file.with_suffix(".new")
+    draft.write_text(offset)
+    draft.replace(file)

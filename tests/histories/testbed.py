@@ -14,7 +14,7 @@ from typing import Any
 import checkout  # noqa: F401
 from history import POLICIES, Error, Event, History
 from recording_client import Client, Endpoint
-from tests.harness.clocks import fake_clock
+from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import (
     COVEY,
     KEYSPACES,
@@ -79,10 +79,7 @@ class RedisNode(Node):
 
     async def set_clock(self, offset: str) -> None:
         """The first call restarts the node under libfaketime."""
-        # libfaketime ends a process that reads the file while it is empty.
-        draft = self.clock.with_suffix(".new")
-        draft.write_text(offset)
-        draft.replace(self.clock)
+        set_clock_offset(self.clock, offset)
         if not self.environment:
             self.environment = fake_clock(self.clock) | {"FAKETIME_CACHE_DURATION": "1"}
             # Reading the file at each call is too slow for a node under load.

@@ -8,7 +8,7 @@ from random import Random
 
 from tests.harness import skips
 from tests.harness.archive import WAIT_SECONDS, ArchiveCase, Service, seconds_of, time_text
-from tests.harness.clocks import fake_clock
+from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import wait_until
 from tests.harness.loopback import isolate
 
@@ -227,8 +227,7 @@ class ChecksTest(ArchiveCase):
         self.addCleanup(archiver.close)
 
         def take_point(days, keys):
-            clock.with_suffix(".new").write_text(f"{days:+}d")
-            clock.with_suffix(".new").rename(clock)
+            set_clock_offset(clock, f"{days:+}d")
 
             def has_point_with_offset():
                 self.load(cluster, range(keys), "v")

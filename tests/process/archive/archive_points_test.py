@@ -7,7 +7,7 @@ import urllib.request
 
 from tests.harness import skips
 from tests.harness.archive import WAIT_SECONDS, ArchiveCase
-from tests.harness.clocks import fake_clock
+from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import wait_until
 from tests.harness.loopback import isolate
 
@@ -117,8 +117,7 @@ class PointsTest(ArchiveCase):
         cluster["n1"].environment = fake_clock(clock)
         cluster.start()
         archiver = self.start_archiver(cluster)
-        clock.with_suffix(".new").write_text("+1d")
-        clock.with_suffix(".new").rename(clock)
+        set_clock_offset(clock, "+1d")
         for i in range(3):
             _, at = self.run_step(cluster, [["SET", i, i]])
         archiver.stop()

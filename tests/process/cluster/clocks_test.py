@@ -5,7 +5,7 @@ import subprocess
 import time
 import unittest
 
-from tests.harness.clocks import fake_clock
+from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import COVEY, PORT_POOL, Cluster, ProcessTest, wait_until
 from tests.harness.mergeable_case import MergeableCase
 
@@ -15,10 +15,7 @@ NOTICED_SECONDS = 30
 class ClocksTest(ProcessTest):
     def set_clock(self, offset):
         """That of n1. Returns once the nodes have noticed."""
-        # libfaketime ends a process that reads the file while it is empty.
-        draft = self.clock.with_suffix(".new")
-        draft.write_text(offset)
-        draft.replace(self.clock)
+        set_clock_offset(self.clock, offset)
         for name in "n1", "n2", "n3":
             wait_until(
                 lambda name=name: self.clock_of_n1(name)["clock_off"] == (offset != "+0"),

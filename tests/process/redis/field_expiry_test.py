@@ -6,7 +6,7 @@ import time
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.clocks import fake_clock
+from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
 from tests.harness.expiring_fields import FAR_MS, fill, times_of
 from tests.harness.redis_case import with_redis
@@ -112,11 +112,11 @@ class FieldExpiryTest(ProcessTest):
             client.run(["HSET", key, "kept", 1])
         clocks = [pathlib.Path(x.environment["FAKETIME_TIMESTAMP_FILE"]) for x in self.cluster]
         for clock in clocks:
-            clock.write_text("+1h")
+            set_clock_offset(clock, "+1h")
         for key in "small", "large":
             wait_until(lambda: client.run(["HLEN", key]) == ":1", WAIT_SECONDS, "fields expire")
         for clock in clocks:
-            clock.write_text("+0")
+            set_clock_offset(clock, "+0")
         client = self.replace_leader()
         for key in "small", "large":
             self.assertEqual(client.run(["HGETALL", key]), [b"kept", b"1"])
