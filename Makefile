@@ -39,7 +39,8 @@ everything: setup-all configure
 	@cmake --build --preset release -j $(JOBS)
 
 # $(call run_tests,PRESET,LABEL,JOB_SLOTS[,REPORT_SUFFIX]). tests/schedule.cmake explains labels and job slots.
-run_tests = ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
+# With MAKEFLAGS set, the ctest of Debian 13 joins make's job server and runs one test at a time.
+run_tests = MAKEFLAGS= ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
   --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
 
 # The unit tests compile while the process tests run. Both kinds of tests always run.
