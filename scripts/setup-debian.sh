@@ -17,7 +17,7 @@ packages=(
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
              redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount
-             python3-boto3 awscli libmemcached-tools chromium valgrind curl)
+             python3-boto3 python3-pymemcache awscli libmemcached-tools chromium valgrind curl)
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus prometheus-redis-exporter)
