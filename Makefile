@@ -249,6 +249,7 @@ test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 c
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release
+	@cmake --build --preset release -j $(JOBS) --target covey_fault
 	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.conversion_test
