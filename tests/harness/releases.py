@@ -6,6 +6,7 @@ COVEY_RELEASE_PROGRAMS  a folder with COMMIT/coveyd and COMMIT/covey, plain or .
 `python3 -m tests.harness.releases` fills the cache.
 """
 
+import fcntl
 import lzma
 import os
 import shutil
@@ -56,12 +57,8 @@ def extract(commit: str, source: Path) -> None:
         file.write_text(text.replace("counters.inflight);", "counters.inflight.load());"))
 
 
-def build(commit: str) -> Path:
+def compile_into(folder: Path, commit: str) -> None:
     """Uses the settings that compile fastest, because that takes far longer than the test."""
-    folder = CACHE / commit
-    if folder.exists():
-        return folder
-    CACHE.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as temporary:
         source = Path(temporary)
         extract(commit, source)
@@ -73,6 +70,16 @@ def build(commit: str) -> Path:
         jobs = f"-j{len(os.sched_getaffinity(0))}"
         subprocess.run(["ninja", "-Cbuild", jobs, *PROGRAMS], cwd=source, check=True)
         (source / "bin").rename(folder)
+
+
+def build(commit: str) -> Path:
+    """If tests that run in parallel need one release, the first compiles it and the others wait."""
+    folder = CACHE / commit
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with open(CACHE / f"{commit}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            compile_into(folder, commit)
     return folder
 
 
