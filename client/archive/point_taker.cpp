@@ -243,6 +243,9 @@ std::unique_ptr<partition_snapshots> point_taker::pin(backup_manifest& next,
     std::exchange(is_snapshot_unused_, false) && context_.opts.follows
       ? next_snapshot()
       : 0);
+  result->on_failed_release([this](uint64_t id) {
+    leftovers_.add(id);
+  });
   auto start_ms = context_.now_ms();
   checked(with_retries([&result] {
     return result->pin_all();
@@ -266,8 +269,8 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
     turn_feed_on();
   // A killed archiver's snapshot would delay splits for minutes.
   if (!is_snapshot_unused_ && next.point.base != 0 && context_.opts.follows)
-    partition_snapshots{context_.kv, how_, settings, next_snapshot()}
-      .release_all();
+    leftovers_.add(next_snapshot());
+  auto released = leftovers_.release(context_.kv, how_, settings);
   auto start_ms = context_.now_ms();
   // Most of the feed is read before the snapshot, which makes writes dearer.
   auto changes = std::move(early_changes_);
@@ -285,6 +288,8 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
       store(next, {});
     return;
   }
+  // Otherwise, failed attempts could use up the limit of snapshots.
+  checked(released);
   auto snapshot = pin(next, *changes);
   auto counted = snapshot->keys();
   if (next.point.base != 0 && !changes->why_unknown().empty())

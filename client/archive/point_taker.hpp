@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/client/archive/changed_keys.hpp"
+#include "covey/client/archive/leftover_snapshots.hpp"
 #include "covey/client/archive/point_checker.hpp"
 
 namespace covey::client {
@@ -68,6 +69,8 @@ private:
   archive_context& context_;
   request_options how_;
   point_series series_;
+  /// It outlives `checker_`, whose comparison holds a snapshot.
+  leftover_snapshots leftovers_;
   point_checker checker_;
   backup_manifest newest_;
   uint64_t current_ms_ = 0;

@@ -27,14 +27,21 @@ partition_snapshots::partition_snapshots(client& kv, request_options how,
 }
 
 partition_snapshots::~partition_snapshots() {
-  release_all();
+  if (!release_all().ok() && report_failed_release_)
+    report_failed_release_(id_);
 }
 
-void partition_snapshots::release_all() {
-  if (cut_)
-    cut_->release();
-  for (auto& [first_slot, x] : partitions_)
-    x.may_be_pinned = x.may_be_pinned && !release(first_slot).ok();
+result partition_snapshots::release_all() {
+  auto outcome = cut_ ? cut_->release() : result{};
+  for (auto& [first_slot, x] : partitions_) {
+    if (!x.may_be_pinned)
+      continue;
+    auto released = release(first_slot);
+    x.may_be_pinned = !released.ok();
+    if (x.may_be_pinned)
+      outcome = std::move(released);
+  }
+  return outcome;
 }
 
 result partition_snapshots::pin_all() {

@@ -6,6 +6,7 @@
 #include "covey/scanner.hpp"
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <mutex>
 
@@ -47,7 +48,12 @@ public:
   std::optional<uint64_t> keys() const {
     return keys_;
   }
-  void release_all();
+  /// Tries every partition, and returns the last error.
+  result release_all();
+  /// The destructor calls `report` with the ID if a pin may remain.
+  void on_failed_release(std::function<void(uint64_t)> report) {
+    report_failed_release_ = std::move(report);
+  }
 
 private:
   using clock = std::chrono::steady_clock;
@@ -76,6 +82,7 @@ private:
   std::optional<clock::time_point> kept_;
   bool holds_all_ = false;
   std::optional<uint64_t> keys_;
+  std::function<void(uint64_t)> report_failed_release_;
   /// By first slot. With a cut, they may be outdated.
   partition_map partitions_;
 };

@@ -1,0 +1,36 @@
+"""An archiver whose cluster becomes unreachable while a point is being read."""
+
+from tests.harness import skips
+from tests.harness.archive import WAIT_SECONDS, ArchiveCase
+from tests.harness.cluster import wait_until
+from tests.harness.loopback import isolate
+
+# One keyspace is pinned by a transaction, and the other one partition at a time.
+NAMES = "default", "unsplit"
+
+
+class OutageTest(ArchiveCase):
+    def test_no_snapshot_remains_after_the_cluster_is_back(self):
+        cluster = self.start_ports(unsplit={"policy": "linearizable"})
+        for name in NAMES:
+            self.load(cluster, range(600), "v" * 10_000, name)
+        # At this rate, the first points take several seconds.
+        archiver = self.start_service(cluster, "backup", "--every", "1s", "--rate", 1)
+
+        def is_reading(name):
+            return any(self.location.glob(f"points/keyspace-{name}/**/*.rows*"))
+
+        wait_until(lambda: all(map(is_reading, NAMES)), WAIT_SECONDS, "both points have begun")
+        cluster["n1"].kill()
+        for name in NAMES:
+            failure = f"keyspace {name}: "
+            wait_until(lambda: failure in archiver.log(), 2 * WAIT_SECONDS, f"{name} fails")
+        cluster.start()
+        self.archived_time(cluster)
+        # This fails while any snapshot exists, and a leader keeps an idle one for five minutes.
+        self.done(cluster.covey("compact"))
+
+
+if __name__ == "__main__":
+    isolate()
+    skips.main()
