@@ -22,6 +22,8 @@ CENTRES = {"n1": "east", "n2": "west", "n3": "north", "n4": "east"}
 FAR_PAIRS = [(x, y) for x, y in itertools.permutations(CENTRES, 2) if CENTRES[x] != CENTRES[y]]
 ROUND_TRIP_MS = 40
 WAIT_SECONDS = 180
+# A snapshot that a fault has delayed beyond its release lasts this long.
+IDLE_SNAPSHOT_SECONDS = 300
 PASSWORD = "a-long-password"
 # Below 2 GB of free space, an alert fires. A tmpfs takes only the memory that its files need.
 DISK_MB = 4096
@@ -83,6 +85,18 @@ class SecureCluster(PresetCluster):
         outcome = self.covey("--timeout-ms", 30_000, *arguments, stdin=stdin.encode())
         assert outcome.code == 0, f"covey {arguments}: {outcome.err}"
         return str(outcome.out.decode())
+
+    def compact(self, *names: str) -> None:
+        """Repeats the command while a snapshot is in the way, as the manual says."""
+
+        def has_erased() -> bool:
+            outcome = self.covey("--timeout-ms", 30_000, "compact", *names)
+            if outcome.code != 0:
+                assert b"a backup has pinned" in outcome.out, outcome
+                print("  covey compact waits for a snapshot", flush=True)
+            return bool(outcome.code == 0)
+
+        wait_until(has_erased, IDLE_SNAPSHOT_SECONDS + WAIT_SECONDS, "covey compact succeeds")
 
 
 class Deployment(SecureCluster):

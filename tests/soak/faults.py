@@ -200,7 +200,7 @@ def flip_bits(site: Site, node: Any) -> Iterator[str]:
     for victim, key in zip(victims, keys):
         site.monitoring.allow("CoveyDataDamaged", instance=victim.name)
         if not sorted_runs.find_in_files(victim, sorted_runs.cold_value(key), "run.*"):
-            site.cluster.run("compact", victim.name)
+            site.cluster.compact(victim.name)
     before = list(map(repairs, victims))
     for victim, key in zip(victims, keys):
         sorted_runs.damage_cold_key(victim, key)
@@ -210,7 +210,7 @@ def flip_bits(site: Site, node: Any) -> Iterator[str]:
     for victim, count in zip(victims, before):
         wait_until(lambda: repairs(victim) > count, WAIT_SECONDS, f"{victim.name} repairs a block")
     # This reads every block, so that no damage is left to be found in a calm period.
-    site.cluster.run("compact")
+    site.cluster.compact()
     assert not list(site.cluster.home.glob("*-disk/*.lost-*")), "a node was rebuilt"
 
 
