@@ -1,5 +1,7 @@
 #include "covey/client/archive/leftover_snapshots.hpp"
 
+#include "covey/client/common/retries.hpp"
+
 namespace covey::client {
 
 void leftover_snapshots::add(uint64_t id) {
@@ -8,12 +10,23 @@ void leftover_snapshots::add(uint64_t id) {
 }
 
 result leftover_snapshots::release(client& kv, const request_options& how,
-                                   const wire::KeyspaceStatus& keyspace) {
+                                   const wire::KeyspaceStatus& keyspace,
+                                   effort wanted) {
   std::lock_guard<std::mutex> guard{mutex_};
   while (!ids_.empty()) {
     partition_snapshots snapshot{kv, how, keyspace, *ids_.begin()};
-    if (auto outcome = snapshot.release_all(); !outcome.ok())
+    // A retry skips the partitions that have acknowledged the release.
+    auto attempt = [&snapshot] {
+      return snapshot.release_all();
+    };
+    auto outcome
+      = wanted == effort::with_retries ? with_retries(attempt) : attempt();
+    if (!outcome.ok()) {
+      outcome.text
+        = "cannot release an earlier snapshot: "
+          + (outcome.text.empty() ? to_string(outcome.code) : outcome.text);
       return outcome;
+    }
     ids_.erase(ids_.begin());
   }
   return {};

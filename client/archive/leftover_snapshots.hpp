@@ -14,10 +14,12 @@ namespace covey::client {
 /// Thread-safe.
 class leftover_snapshots {
 public:
+  enum class effort : uint8_t { one_attempt, with_retries };
+
   void add(uint64_t id);
   /// Stops at the first error, and keeps the remaining IDs for the next call.
   result release(client& kv, const request_options& how,
-                 const wire::KeyspaceStatus& keyspace);
+                 const wire::KeyspaceStatus& keyspace, effort wanted);
 
 private:
   std::mutex mutex_;

@@ -270,7 +270,9 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
   // A killed archiver's snapshot would delay splits for minutes.
   if (!is_snapshot_unused_ && next.point.base != 0 && context_.opts.follows)
     leftovers_.add(next_snapshot());
-  auto released = leftovers_.release(context_.kv, how_, settings);
+  // A point without changes takes no snapshot, so an error does not stop it.
+  leftovers_.release(context_.kv, how_, settings,
+                     leftover_snapshots::effort::one_attempt);
   auto start_ms = context_.now_ms();
   // Most of the feed is read before the snapshot, which makes writes dearer.
   auto changes = std::move(early_changes_);
@@ -289,7 +291,8 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
     return;
   }
   // Otherwise, failed attempts could use up the limit of snapshots.
-  checked(released);
+  checked(leftovers_.release(context_.kv, how_, settings,
+                             leftover_snapshots::effort::with_retries));
   auto snapshot = pin(next, *changes);
   auto counted = snapshot->keys();
   if (next.point.base != 0 && !changes->why_unknown().empty())

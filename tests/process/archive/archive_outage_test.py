@@ -13,8 +13,8 @@ class OutageTest(ArchiveCase):
     def test_no_snapshot_remains_after_the_cluster_is_back(self):
         cluster = self.start_ports(unsplit={"policy": "linearizable"})
         for name in NAMES:
-            self.load(cluster, range(600), "v" * 10_000, name)
-        # At this rate, the first points take several seconds.
+            self.load(cluster, range(1000), "v" * 10_000, name)
+        # At this rate, the first points take 20 seconds.
         archiver = self.start_service(cluster, "backup", "--every", "1s", "--rate", 1)
 
         def is_reading(name):
@@ -22,13 +22,15 @@ class OutageTest(ArchiveCase):
 
         wait_until(lambda: all(map(is_reading, NAMES)), WAIT_SECONDS, "both points have begun")
         cluster["n1"].kill()
+        logged = len(archiver.log())
         for name in NAMES:
             failure = f"keyspace {name}: "
-            wait_until(lambda: failure in archiver.log(), 2 * WAIT_SECONDS, f"{name} fails")
+            wait_until(lambda: failure in archiver.log()[logged:], 2 * WAIT_SECONDS, failure)
+            self.assertEqual(archiver.points(name), [])
         cluster.start()
         self.archived_time(cluster)
         # This fails while any snapshot exists, and a leader keeps an idle one for five minutes.
-        self.done(cluster.covey("compact"))
+        wait_until(lambda: cluster.covey("compact").code == 0, 60, "covey compact succeeds")
 
 
 if __name__ == "__main__":
