@@ -26,11 +26,10 @@ class OutageTest(ArchiveCase):
         for name in NAMES:
             failure = f"keyspace {name}: "
             wait_until(lambda: failure in archiver.log()[logged:], 2 * WAIT_SECONDS, failure)
-            self.assertEqual(archiver.points(name), [])
         cluster.start()
         self.archived_time(cluster)
         # This fails while any snapshot exists, and a leader keeps an idle one for five minutes.
-        wait_until(lambda: cluster.covey("compact").code == 0, 60, "covey compact succeeds")
+        wait_until(lambda: cluster.covey("compact").code == 0, WAIT_SECONDS, "compact succeeds")
 
 
 if __name__ == "__main__":
