@@ -2,6 +2,7 @@
 
 #include "covey/storage/file_system.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -17,6 +18,10 @@ namespace covey::storage {
 
 namespace {
 
+/// A file of WiredTiger's log begins with a header and a record that tells
+/// where the previous file ends. Recovery fails if it cannot read both.
+constexpr wt_off_t min_log_file_bytes = 256;
+
 thread_local wiredtiger_file_system* offered_file_system = nullptr;
 
 struct open_file : WT_FILE_HANDLE {
@@ -26,6 +31,7 @@ struct open_file : WT_FILE_HANDLE {
   int descriptor = -1;
   bool checks_blocks = false;
   bool is_tree = false;
+  wt_off_t min_size = 0;
   std::atomic<bool> has_reported_damage{false};
 };
 
@@ -142,7 +148,7 @@ int truncate_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t size) {
   auto guard = file.is_tree ? file.owner->written.lock()
                             : std::unique_lock<std::mutex>{};
   int code = retry_call([&] {
-    return ::ftruncate(file.descriptor, size);
+    return ::ftruncate(file.descriptor, std::max(size, file.min_size));
   });
   return report_call(*file.owner, code, file.path,
                      "handle-truncate: ftruncate");
@@ -207,6 +213,7 @@ std::unique_ptr<open_file> make_handle(wiredtiger_file_system& owner,
   };
   result->checks_blocks = is_table && begins_with("run.");
   result->is_tree = is_table && !begins_with("run.") && !begins_with("log.");
+  result->min_size = begins_with("WiredTigerLog.") ? min_log_file_bytes : 0;
   result->close = close_handle;
   result->fh_advise = advise_handle;
   result->fh_lock = lock_handle;

@@ -12,12 +12,15 @@
 namespace covey::storage {
 
 /// Makes the same system calls and reports the same errors as WiredTiger's own
-/// file system, with two additions:
+/// file system, with three additions:
 ///
 /// - WiredTiger panics at a wrong checksum, but passes on an error of its file
 ///   system. The blocks of the partitions' segments are therefore checked here
 ///   first, and a read of a bad one returns `bad_block_error`.
 /// - Writes to B-tree files are noted in `written`.
+/// - Recovery truncates the log where a power loss has left a gap. If the gap
+///   is at the start of a file, WiredTiger would make that file too short for
+///   itself to open. A log file therefore always keeps its first two records.
 class wiredtiger_file_system : public WT_FILE_SYSTEM {
 public:
   /// Takes an errno value or a code of WiredTiger, and one line of text. It is

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Damaged and missing files: nothing acknowledged is lost in silence."""
 
+import errno
 import os
 import pathlib
 import re
@@ -261,6 +262,39 @@ class DamagedRuns(DamagedFiles):
 
     def test_missing_segment(self):
         self.check_missing(self.written_table)
+
+
+class PowerLossBetweenLogFiles(FaultCase):
+    """The power fails after the log has moved to a new file, and before either file is synced."""
+
+    def setUp(self):
+        super().setUp()
+        store = self.open("checkpoint_interval_s=3600")
+        self.assertEqual(store.ask("put 0 1 300"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        self.old_log, marks = self.files("WiredTigerLog.*")[-1], self.files("MARKERS")[0]
+        self.synced_log, synced_marks = self.old_log.read_bytes(), marks.read_bytes()
+        # These rows fill one and a half log files.
+        self.assertEqual(store.ask("put 0 75 20000"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        store.kill()
+        marks.write_bytes(synced_marks)
+        self.new_log = self.files("WiredTigerLog.*")[-1]
+        self.assertNotEqual(self.new_log, self.old_log)
+
+    def test_the_first_block_of_the_new_file_is_lost(self):
+        # The header of 128 bytes was synced when the file was prepared.
+        content = self.new_log.read_bytes()
+        self.new_log.write_bytes(content[:128].ljust(4096, b"\0") + content[4096:])
+        rows = 1 + self.old_log.read_bytes().count(b"v" * 20000)
+        self.assertLess(rows, 76)
+        self.assertEqual(self.open().ask("count 0"), str(rows))
+
+    def test_the_end_of_the_old_file_is_lost_and_recovery_is_interrupted(self):
+        self.old_log.write_bytes(self.synced_log)
+        self.inject("write", errno.EIO, "data.0.wt")
+        self.untouched("passing", "failed to write", *self.defaults, fault=self.fault_file)
+        self.assertEqual(self.open().ask("count 0"), "1")
 
 
 if __name__ == "__main__":
