@@ -140,6 +140,7 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
     = open_or_die(options.directory, &result->handler_.base,
                   connection_config(options), &result->connection_, *result);
   if (code == 0) {
+    result->file_system.is_log_open = true;
     // Only other programs read that file, so its damage does not matter.
     if (auto path = options.directory + "/WiredTiger.basecfg";
         !file_exists(path)) {

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <memory>
+#include <string_view>
 #include <sys/stat.h>
 #include <thread>
 #include <unistd.h>
@@ -31,7 +32,7 @@ struct open_file : WT_FILE_HANDLE {
   int descriptor = -1;
   bool checks_blocks = false;
   bool is_tree = false;
-  wt_off_t min_size = 0;
+  bool is_directory = false;
   std::atomic<bool> has_reported_damage{false};
 };
 
@@ -41,6 +42,14 @@ wiredtiger_file_system& owner_of(WT_FILE_SYSTEM* x) {
 
 open_file& file_of(WT_FILE_HANDLE* x) {
   return *static_cast<open_file*>(x);
+}
+
+std::string_view base_name_of(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+bool is_log_file(std::string_view path) {
+  return base_name_of(path).rfind("WiredTigerLog.", 0) == 0;
 }
 
 /// Returns `code`. `failure_log` and `wiredtiger_connection` parse this form.
@@ -147,8 +156,10 @@ int truncate_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t size) {
   auto& file = file_of(handle);
   auto guard = file.is_tree ? file.owner->written.lock()
                             : std::unique_lock<std::mutex>{};
+  if (is_log_file(file.path))
+    size = std::max(size, min_log_file_bytes);
   int code = retry_call([&] {
-    return ::ftruncate(file.descriptor, std::max(size, file.min_size));
+    return ::ftruncate(file.descriptor, size);
   });
   return report_call(*file.owner, code, file.path,
                      "handle-truncate: ftruncate");
@@ -156,10 +167,13 @@ int truncate_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t size) {
 
 int sync_handle(WT_FILE_HANDLE* handle, WT_SESSION*) {
   auto& file = file_of(handle);
-  return ::fdatasync(file.descriptor) == 0
-           ? 0
-           : panic_unless_synced(*file.owner, errno, file.path,
-                                 "handle-sync: fdatasync");
+  auto log_names = file.owner->log_names.load();
+  if (::fdatasync(file.descriptor) != 0)
+    return panic_unless_synced(*file.owner, errno, file.path,
+                               "handle-sync: fdatasync");
+  if (file.is_directory)
+    file.owner->synced_log_names = log_names;
+  return 0;
 }
 
 int start_handle_sync(WT_FILE_HANDLE* handle, WT_SESSION*) {
@@ -207,13 +221,12 @@ std::unique_ptr<open_file> make_handle(wiredtiger_file_system& owner,
   result->owner = &owner;
   result->path = path;
   result->name = result->path.data();
-  result->base_name = result->path.substr(result->path.rfind('/') + 1);
+  result->base_name = base_name_of(result->path);
   auto begins_with = [&name = result->base_name](const char* prefix) {
     return name.rfind(prefix, 0) == 0;
   };
   result->checks_blocks = is_table && begins_with("run.");
   result->is_tree = is_table && !begins_with("run.") && !begins_with("log.");
-  result->min_size = begins_with("WiredTigerLog.") ? min_log_file_bytes : 0;
   result->close = close_handle;
   result->fh_advise = advise_handle;
   result->fh_lock = lock_handle;
@@ -244,6 +257,7 @@ int open_handle(WT_FILE_SYSTEM* system, WT_SESSION*, const char* path,
   auto& owner = owner_of(system);
   *out = nullptr;
   auto file = make_handle(owner, path, type == WT_FS_OPEN_FILE_TYPE_DATA);
+  file->is_directory = type == WT_FS_OPEN_FILE_TYPE_DIRECTORY;
   int code = retry_call([&] {
     return file->descriptor = ::open(path, open_flags(type, flags), 0666);
   });
@@ -286,10 +300,25 @@ int remove_path(WT_FILE_SYSTEM* system, WT_SESSION*, const char* path,
   return report_call(owner_of(system), code, path, "file-remove: unlink");
 }
 
+/// Syncs what must survive a power loss if the name `path` survives it.
+int sync_before_rename(const wiredtiger_file_system& owner, WT_SESSION* session,
+                       const char* path) {
+  if (base_name_of(path) == "WiredTiger.turtle" && owner.is_log_open)
+    return session->log_flush(session, "sync=on");
+  // This delays all commits. Usually a log flush has synced the directory.
+  if (is_log_file(path) && owner.synced_log_names < owner.log_names)
+    return sync_parent(owner, path);
+  return 0;
+}
+
 /// A store has all its files in one directory.
-int rename_path(WT_FILE_SYSTEM* system, WT_SESSION*, const char* from,
+int rename_path(WT_FILE_SYSTEM* system, WT_SESSION* session, const char* from,
                 const char* to, uint32_t flags) {
+  if (int code = sync_before_rename(owner_of(system), session, to); code != 0)
+    return code;
   int code = error_of_call(::rename(from, to));
+  if (is_log_file(to))
+    ++owner_of(system).log_names;
   if (code == 0 && (flags & WT_FS_DURABLE) != 0)
     return sync_parent(owner_of(system), to);
   return report_call(owner_of(system), code, std::string{from} + " to " + to,

@@ -6,6 +6,8 @@
 
 #include <wiredtiger.h>
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -18,9 +20,8 @@ namespace covey::storage {
 ///   system. The blocks of the partitions' segments are therefore checked here
 ///   first, and a read of a bad one returns `bad_block_error`.
 /// - Writes to B-tree files are noted in `written`.
-/// - Recovery truncates the log where a power loss has left a gap. If the gap
-///   is at the start of a file, WiredTiger would make that file too short for
-///   itself to open. A log file therefore always keeps its first two records.
+/// - It closes three gaps in WiredTiger's protection against power loss, which
+///   docs/internals/design/storage.md describes.
 class wiredtiger_file_system : public WT_FILE_SYSTEM {
 public:
   /// Takes an errno value or a code of WiredTiger, and one line of text. It is
@@ -41,6 +42,13 @@ public:
 
   const reporter report;
   written_blocks written;
+  /// Is set when `wiredtiger_open` has succeeded.
+  std::atomic<bool> is_log_open{false};
+  /// Counts the files that were renamed into the log. An earlier process may
+  /// have left one whose name is not synced.
+  std::atomic<uint64_t> log_names{1};
+  /// The value of `log_names` before the last sync of the directory.
+  std::atomic<uint64_t> synced_log_names{0};
 };
 
 } // namespace covey::storage

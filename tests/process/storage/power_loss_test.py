@@ -5,6 +5,7 @@ tests/chaos/power_cuts_test.py cuts the power at many more moments.
 
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -14,6 +15,7 @@ from random import Random
 from tests.harness.disk_model import SECTOR, ModelDisk
 from tests.harness.model_disk_node import POWER_LOSS
 from tests.harness.power_loss import KEYSPACES, PowerLossCase
+from tests.harness.programs import COMMAND_SECONDS
 
 # Leaves a file with an unsynced overwrite, an unsynced rename and an unsynced removal.
 UNSYNCED_CHANGES = f"""
@@ -82,6 +84,26 @@ class PowerLossTest(PowerLossCase):
         self.start_load()
         self.cut_power("lost")
         self.assertEqual(list(self.restart_and_read()), list(KEYSPACES))
+
+    def test_a_node_starts_if_only_the_newest_unsynced_name_of_a_log_file_survives(self) -> None:
+        self.create(1)
+        self.cluster.start()
+        node = self.cluster["n1"]
+        self.assertEqual(self.cluster.covey("put", "key", "value").code, 0)
+        node.kill()
+        # Each start adds a log file, and dies before WiredTiger syncs the directory.
+        for _ in range(3):
+            node.disk.kill_at("sync", "WiredTigerLog.*")
+            outcome = subprocess.run(node.command(), capture_output=True, timeout=COMMAND_SECONDS)
+            self.assertEqual(outcome.returncode, -signal.SIGKILL, outcome.stderr)
+        synced = {name for _, name in node.disk.durable_entries()}
+        *older, newest = sorted(node.data.glob("WiredTigerLog.*"))
+        self.assertNotIn(newest.name, synced)
+        for log in older:
+            if log.name not in synced:
+                log.unlink()
+        self.cluster.start()
+        self.assertEqual(self.cluster.covey("get", "key").out.strip(), b"value")
 
 
 if __name__ == "__main__":

@@ -29,6 +29,19 @@ class FailingDisks(FaultCase):
             self.assertIsNone(store.ask("flush"))
         self.panics(store, "Input/output error")
 
+    def test_a_checkpoint_is_not_published_before_the_log_is_synced(self):
+        """A checkpoint may include commits whose log records are not yet synced."""
+        store = self.faulty("checkpoint_interval_s=3600", "log_file_mb=8")
+        self.assertEqual(store.ask("put 0 10 100"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        [turtle] = self.files("WiredTiger.turtle")
+        last_checkpoint = turtle.read_bytes()
+        self.inject("sync", errno.EIO, "WiredTigerLog")
+        self.assertIsNone(store.ask("checkpoint"))
+        self.panics(store, "Input/output error")
+        self.assertEqual(turtle.read_bytes(), last_checkpoint)
+        self.assertEqual(self.open().ask("count 0"), "10")
+
     def test_a_failed_write_of_the_log_ends_the_process(self):
         for code in (errno.EIO, errno.ENOSPC):
             store = self.faulty()
