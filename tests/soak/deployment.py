@@ -124,8 +124,9 @@ class Deployment(SecureCluster):
                 "node.data-centre": CENTRES[node.name],
                 "keyspaces.default.replication": EVERYWHERE["replication"],
                 "keyspaces.dynamodb.replication": EVERYWHERE["replication"],
-                # A cache that is still filling would look like a leak.
-                "storage.cache-mb": 32,
+                # A cache that is still filling would look like a leak. The first round's uploads
+                # fill this one, because it is smaller than the quota of db1 in cluster.conf.
+                "storage.cache-mb": 16,
             }
             node.environment = self.links.environment(node.name, FAR_PAIRS)
             node.environment["COVEY_CHAOS_STALL"] = str(disk.hung)
