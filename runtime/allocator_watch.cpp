@@ -7,14 +7,17 @@
 #include <mimalloc.h>
 
 // Tests and sanitizer builds are linked without mimalloc.
+#pragma weak mi_collect
 #pragma weak mi_option_get
 #pragma weak mi_option_set
+#pragma weak mi_thread_init
 
 namespace covey::runtime {
 
 namespace {
 
 constexpr std::chrono::milliseconds allocator_watch_interval{100};
+constexpr std::chrono::milliseconds allocator_collect_interval{10'000};
 
 #if MI_MALLOC_VERSION < 212
 constexpr std::array allocator_delays{mi_option_decommit_delay,
@@ -27,9 +30,16 @@ void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
   std::array<long, allocator_delays.size()> usual{};
   for (size_t i = 0; i < usual.size(); ++i)
     usual[i] = mi_option_get(allocator_delays[i]);
-  while (stop.wait_for(allocator_watch_interval)
-         == std::future_status::timeout) {
-    auto is_near = resident_bytes() > limit_bytes / 2;
+  // mi_collect does nothing on a thread without a heap.
+  mi_thread_init();
+  auto interval
+    = limit_bytes != 0 ? allocator_watch_interval : allocator_collect_interval;
+  for (auto elapsed = interval;
+       stop.wait_for(interval) == std::future_status::timeout;
+       elapsed += interval) {
+    if (elapsed.count() % allocator_collect_interval.count() == 0)
+      mi_collect(true);
+    auto is_near = limit_bytes != 0 && resident_bytes() > limit_bytes / 2;
     for (size_t i = 0; i < usual.size(); ++i)
       mi_option_set(allocator_delays[i], is_near ? 0 : usual[i]);
   }
@@ -38,7 +48,7 @@ void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
 } // namespace
 
 allocator_watch::allocator_watch(uint64_t limit_bytes) {
-  if (limit_bytes != 0 && &mi_option_set != nullptr)
+  if (&mi_option_set != nullptr)
     thread_ = std::thread{watch_allocator, limit_bytes, stop_.get_future()};
 }
 

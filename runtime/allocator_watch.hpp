@@ -1,4 +1,4 @@
-// Keeps freed memory from counting against a memory limit that is near.
+// Makes the allocator return freed memory that it would otherwise keep.
 
 #pragma once
 
@@ -12,9 +12,12 @@ namespace covey::runtime {
 /// keeps it indefinitely. While more than half of the limit is resident, this
 /// makes mimalloc return memory at once. Doing that all the time would cost 30%
 /// more CPU time per request of 10 KB.
+///
+/// With or without a limit, it also returns the memory of threads that have
+/// ended, which mimalloc keeps until another thread needs it.
 class allocator_watch {
 public:
-  /// Does nothing if `limit_bytes` is 0, or if the program lacks mimalloc.
+  /// 0 means no limit. Does nothing if the program lacks mimalloc.
   explicit allocator_watch(uint64_t limit_bytes);
   ~allocator_watch();
   allocator_watch(const allocator_watch&) = delete;

@@ -1,6 +1,19 @@
 #include "covey/actors/linearizable/partition_helper.hpp"
 
+#include <caf/send.hpp>
+
+#include <algorithm>
+
 namespace covey {
+
+namespace {
+
+void stop_helper(const partition_helper_actor& helper) {
+  if (helper)
+    caf::anon_send_exit(helper, caf::exit_reason::kill);
+}
+
+} // namespace
 
 partition_helper_actor::behavior_type partition_helper(
   partition_helper_actor::stateful_pointer<partition_helper_state> self,
@@ -13,6 +26,14 @@ partition_helper_actor::behavior_type partition_helper(
     job.run(*self->state.session);
     return job.id;
   }};
+}
+
+helper_pool::~helper_pool() {
+  stop_helper(upkeeper_);
+  for (const auto& x : idle_)
+    stop_helper(x.helper);
+  for (const auto& x : busy_)
+    stop_helper(x);
 }
 
 void helper_pool::add(partition_job x) {
@@ -31,11 +52,10 @@ std::optional<helper_pool::assignment> helper_pool::next() {
       upkeeper_ = start_();
     result.helper = upkeeper_;
   } else if (!idle_.empty()) {
-    result.helper = std::move(idle_.back());
+    result.helper = busy_.emplace_back(std::move(idle_.back().helper));
     idle_.pop_back();
-  } else if (started_ < max_helpers) {
-    ++started_;
-    result.helper = start_();
+  } else if (busy_.size() < max_helpers) {
+    result.helper = busy_.emplace_back(start_());
   } else {
     return std::nullopt;
   }
@@ -44,9 +64,19 @@ std::optional<helper_pool::assignment> helper_pool::next() {
   return result;
 }
 
-void helper_pool::release(const partition_helper_actor& helper) {
-  if (helper != upkeeper_)
-    idle_.push_back(helper);
+void helper_pool::release(const partition_helper_actor& helper,
+                          uint64_t now_ms) {
+  if (helper == upkeeper_)
+    return;
+  busy_.erase(std::remove(busy_.begin(), busy_.end(), helper), busy_.end());
+  idle_.push_back({helper, now_ms});
+}
+
+void helper_pool::stop_idle(uint64_t now_ms) {
+  while (idle_.size() > 1 && idle_.front().since_ms + max_idle_ms <= now_ms) {
+    stop_helper(idle_.front().helper);
+    idle_.pop_front();
+  }
 }
 
 } // namespace covey

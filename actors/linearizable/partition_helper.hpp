@@ -13,6 +13,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <vector>
 
 namespace covey {
 
@@ -31,11 +32,14 @@ partition_helper_actor::behavior_type partition_helper(
   partition_helper_actor::stateful_pointer<partition_helper_state> self,
   storage::engine* engine, const node_context_ptr& node);
 
-/// Assigns jobs to helpers, which it starts on demand.
+/// Assigns jobs to helpers, which it starts on demand and stops when they are
+/// idle. A thread keeps megabytes of buffers from its largest job until it
+/// ends.
 class helper_pool {
 public:
   /// One more helper runs the upkeep.
   static constexpr size_t max_helpers = 16;
+  static constexpr uint64_t max_idle_ms = 30'000;
 
   struct assignment {
     partition_helper_actor helper;
@@ -44,20 +48,32 @@ public:
 
   explicit helper_pool(std::function<partition_helper_actor()> start)
     : start_(std::move(start)) {}
+  /// Stops all helpers.
+  ~helper_pool();
+  helper_pool(const helper_pool&) = delete;
+  helper_pool& operator=(const helper_pool&) = delete;
 
   void add(partition_job x);
   /// Nothing if no job waits, or all helpers are busy.
   std::optional<assignment> next();
   /// The helper has finished its job.
-  void release(const partition_helper_actor& helper);
+  void release(const partition_helper_actor& helper, uint64_t now_ms);
+  /// Stops the helpers that have had no job for `max_idle_ms`, except for the
+  /// one that ran the last job and the one for the upkeep.
+  void stop_idle(uint64_t now_ms);
 
 private:
+  struct idle_helper {
+    partition_helper_actor helper;
+    uint64_t since_ms = 0;
+  };
+
   std::function<partition_helper_actor()> start_;
   std::deque<partition_job> waiting_;
   partition_helper_actor upkeeper_;
   /// The last one has the warmest caches and compiled scripts.
-  std::vector<partition_helper_actor> idle_;
-  size_t started_ = 0;
+  std::deque<idle_helper> idle_;
+  std::vector<partition_helper_actor> busy_;
 };
 
 } // namespace covey

@@ -299,6 +299,7 @@ void partition_host_state::tick() {
     = now_ms < times_.failing_until ? 1 : 0;
   supervise_replicas();
   prepare_erasure(now_ms);
+  helpers_->stop_idle(now_ms);
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
   features_ = features_of_all(*node_);
@@ -326,7 +327,7 @@ void partition_host_state::dispatch_jobs() {
     self_->request(next->helper, caf::infinite, std::move(next->job))
       .then(
         [this, helper = next->helper](uint64_t id) {
-          helpers_->release(helper);
+          helpers_->release(helper, now_us() / 1000);
           partitions_->job_done(id);
           schedule_turn();
         },
@@ -534,13 +535,7 @@ partition_host_actor::behavior_type partition_host_state::start(
                                 ++node->cluster.partition_hosts.last_batch};
     },
     random_());
-  helpers_.emplace([this] {
-    auto helper = config_.start_helper();
-    self_->attach_functor([helper] {
-      caf::anon_send_exit(helper, caf::exit_reason::kill);
-    });
-    return helper;
-  });
+  helpers_.emplace(config_.start_helper);
   steps_.emplace(
     node,
     [this] {
