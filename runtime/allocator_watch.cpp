@@ -37,8 +37,10 @@ void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
   for (auto elapsed = interval;
        stop.wait_for(interval) == std::future_status::timeout;
        elapsed += interval) {
+    // A forced collection in mimalloc 2.0.9 unmaps segments that another thread
+    // may still read. Without force, the next call returns the same memory.
     if (elapsed.count() % allocator_collect_interval.count() == 0)
-      mi_collect(true);
+      mi_collect(false);
     auto is_near = limit_bytes != 0 && resident_bytes() > limit_bytes / 2;
     for (size_t i = 0; i < usual.size(); ++i)
       mi_option_set(allocator_delays[i], is_near ? 0 : usual[i]);

@@ -14,7 +14,7 @@ namespace covey::runtime {
 /// more CPU time per request of 10 KB.
 ///
 /// With or without a limit, it also returns the memory of threads that have
-/// ended, which mimalloc keeps until another thread needs it.
+/// ended, which mimalloc 2 keeps until another thread needs it.
 class allocator_watch {
 public:
   /// 0 means no limit. Does nothing if the program lacks mimalloc.
