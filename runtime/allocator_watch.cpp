@@ -26,7 +26,9 @@ constexpr std::array allocator_delays{mi_option_decommit_delay,
 constexpr std::array allocator_delays{mi_option_purge_delay};
 #endif
 
-void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
+} // namespace
+
+void allocator_watch::run(uint64_t limit_bytes) {
   std::array<long, allocator_delays.size()> usual{};
   for (size_t i = 0; i < usual.size(); ++i)
     usual[i] = mi_option_get(allocator_delays[i]);
@@ -34,8 +36,12 @@ void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
   mi_thread_init();
   auto interval
     = limit_bytes != 0 ? allocator_watch_interval : allocator_collect_interval;
+  std::unique_lock lock{mutex_};
+  auto is_stopping = [this] {
+    return is_stopping_;
+  };
   for (auto elapsed = interval;
-       stop.wait_for(interval) == std::future_status::timeout;
+       !stop_signal_.wait_for(lock, interval, is_stopping);
        elapsed += interval) {
     // A forced collection in mimalloc 2.0.9 unmaps segments that another thread
     // may still read. Without force, the next call returns the same memory.
@@ -47,15 +53,17 @@ void watch_allocator(uint64_t limit_bytes, const std::future<void>& stop) {
   }
 }
 
-} // namespace
-
 allocator_watch::allocator_watch(uint64_t limit_bytes) {
   if (&mi_option_set != nullptr)
-    thread_ = std::thread{watch_allocator, limit_bytes, stop_.get_future()};
+    thread_ = std::thread{&allocator_watch::run, this, limit_bytes};
 }
 
 allocator_watch::~allocator_watch() {
-  stop_.set_value();
+  {
+    std::lock_guard lock{mutex_};
+    is_stopping_ = true;
+  }
+  stop_signal_.notify_one();
   if (thread_.joinable())
     thread_.join();
 }

@@ -2,8 +2,9 @@
 
 #pragma once
 
+#include <condition_variable>
 #include <cstdint>
-#include <future>
+#include <mutex>
 #include <thread>
 
 namespace covey::runtime {
@@ -24,7 +25,13 @@ public:
   allocator_watch& operator=(const allocator_watch&) = delete;
 
 private:
-  std::promise<void> stop_;
+  void run(uint64_t limit_bytes);
+
+  std::mutex mutex_;
+  // Not a future: its timed wait bypasses libc, so it spins while the
+  // benchmarks that count instructions hold the process's clock still.
+  std::condition_variable stop_signal_;
+  bool is_stopping_ = false;
   std::thread thread_;
 };
 
