@@ -120,7 +120,11 @@ class ServedPortsTest(PresetCase):
                     address = "127.0.0.1", node.knobs[f"{name}.port"]
                     last = self.enterContext(socket.create_connection(address, WAIT_SECONDS))
                 self.assertRegex(last.recv(1000), b"(?i)max number|too many|ServiceUnavailable")
-                self.assertIn("covey_ports_full 1", self.http("/metrics")[1])
+                wait_until(
+                    lambda: "covey_ports_full 1" in self.http("/metrics")[1],
+                    WAIT_SECONDS,
+                    "the metric",
+                )
                 self.assertIn("refuses clients", str(self.cluster.status("n1")["warnings"]))
                 wait_until(
                     lambda: "A port refuses clients" in self.http("/cluster.json")[1],

@@ -175,8 +175,8 @@ class ConsoleTest(ProcessTest):
         self.assertEqual(self.back_up("archivist", "part", "--keyspace", "shop"), "")
         self.assertEqual(self.last_backup("n3"), 0)
         self.assertRegex(self.back_up("archivist", "all"), "^.*the users are left out.*$")
-        self.backup_time = self.last_backup("n3")
-        self.assertGreater(self.backup_time, 0)
+        # The metrics may be 100 ms old, and a backup can take less than that.
+        self.backup_time = wait_until(lambda: self.last_backup("n3"), WAIT_SECONDS, "the metric")
         self.wait_for("overview", ".tile", "Last backup", "ago", "2 keys")
 
     def check_one_node_down(self) -> None:
