@@ -48,7 +48,7 @@ slot_redirects::redirect(const redis_client& client,
   auto [entry, is_new]
     = keyspaces_.try_emplace(host_.keyspace_id_of(client.database));
   if (is_new)
-    refresh(entry->first, entry->second, 0);
+    refresh(entry->first, entry->second, host_.now_us());
   auto slot = core::slot_of(keys.front(), true);
   auto after = entry->second.upper_bound(slot);
   if (after == entry->second.begin())

@@ -529,6 +529,22 @@ class PortsTest(ProcessTest):
             self.assertEqual(is_listening(other), named == other)
             node.terminate()
 
+    def test_a_node_does_not_redirect_to_a_leader_that_it_has_not_watched(self) -> None:
+        """After a change of leader, two such nodes could redirect a client to each other."""
+        cluster = start_covey(self.addCleanup)
+        clients = [self.enterContext(Connection(x.knobs["redis.cluster-port"])) for x in cluster]
+
+        def agree() -> bool:
+            maps = [x.run(["CLUSTER", "SLOTS"]) for x in clients]
+            return all(x == maps[0] for x in maps)
+
+        def replies() -> list[str]:
+            return sorted(x.run(["GET", "key"])[:6] for x in clients)
+
+        wait_until(agree, WAIT_SECONDS, "the nodes know the leaders")
+        self.assertEqual(replies(), ["$-1"] * 3)
+        wait_until(lambda: replies() == ["$-1", "-MOVED", "-MOVED"], WAIT_SECONDS, "redirects")
+
     def test_info_on_the_cluster_port_does_not_scan_a_cache_each_time(self) -> None:
         cluster = Cluster(2, {"default": {"policy": "cache", "replication": 1}})
         self.own(cluster)
