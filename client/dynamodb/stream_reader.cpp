@@ -162,9 +162,11 @@ void stream_reader::read_shard(dynamodb_connection& link,
                    ? dynamodb_response{dynamodb_response::kind::success,
                                        R"({"Records":[]})"}
                    : get_records(iterator);
-    } while ((response.error_type == "ExpiredIteratorException"
-              || (response.error_type == trimmed_records && may_reopen))
-             && !is_stopped_ && retries.pause());
+    } while (
+      (response.error_type == "ExpiredIteratorException"
+       || (response.error_type == trimmed_records && may_reopen)
+       || (response.error_type == ddb::not_found_error && read.is_closed))
+      && !is_stopped_ && retries.pause());
   }
   check("GetRecords", response, read.shard);
   auto result

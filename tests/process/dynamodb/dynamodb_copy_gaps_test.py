@@ -182,12 +182,12 @@ class CopyGapsTest(CopyCase):
         fill(aws, self.table, range(15, 30))
         return aws, old
 
-    def finish_after(self, aws, trim):
+    def finish_after(self, aws, trim, call=("GetRecords", 30)):
         """Calls `trim` once, when the copy is among the old records."""
-        pages = iter(range(10**6))
+        numbers = iter(range(10**6))
 
         def count(operation):
-            if operation == "GetRecords" and next(pages) == 30:
+            if operation == call[0] and next(numbers) == call[1]:
                 with aws.lock:
                     trim()
 
@@ -206,14 +206,20 @@ class CopyGapsTest(CopyCase):
 
         self.finish_after(aws, trim)
 
-    def test_shards_from_before_the_copy_may_vanish(self):
+    def remove_old_shards_after(self, *call):
         aws, old = self.with_day_old_shards()
 
         def trim():
             for shard in old:
                 aws.tables[self.table].shards.remove(shard)
 
-        self.finish_after(aws, trim)
+        self.finish_after(aws, trim, call)
+
+    def test_shards_from_before_the_copy_may_vanish(self):
+        self.remove_old_shards_after("GetRecords", 30)
+
+    def test_an_old_shard_may_vanish_before_its_first_page_is_read(self):
+        self.remove_old_shards_after("GetShardIterator", 0)
 
     def test_a_refused_version_of_a_corrected_item_is_passed_over(self):
         aws = self.mock()
