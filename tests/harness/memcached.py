@@ -165,3 +165,18 @@ class MemcachedCase(ProcessTest):
         connection = Connection(port_of(node), tls=tls)
         self.addCleanup(connection.close)
         return connection
+
+    def connect_after_outage(self, node: Any) -> Connection:
+        """A connection that has written. An accepted connection proves nothing, because each
+        worker of the node notices the start and the end of an outage at its own next check."""
+
+        def writable_connection() -> Connection | None:
+            try:
+                connection = self.connect(node)
+                wait_until_writable(connection)
+            except (ConnectionResetError, BrokenPipeError):
+                return None
+            return connection
+
+        result: Connection = wait_until(writable_connection, WAIT_SECONDS, "the port opens")
+        return result

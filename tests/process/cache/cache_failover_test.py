@@ -18,7 +18,6 @@ from tests.harness.memcached import (
     MemcachedCase,
     add_ports,
     resets_connections,
-    wait_until_writable,
 )
 
 
@@ -80,10 +79,7 @@ class FailoverTest(MemcachedCase):
             WAIT_SECONDS,
             "the removal is accepted",
         )
-        wait_until(lambda: not resets_connections(node), WAIT_SECONDS, "the port opens")
-        client = self.connect(node)
-        wait_until_writable(client)
-        self.fill(client, "new")
+        self.fill(self.connect_after_outage(node), "new")
 
     def test_a_failed_write_removes_the_value_that_it_would_have_replaced(self) -> None:
         cluster = self.start_memcached(2, knobs={})

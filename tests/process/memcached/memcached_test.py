@@ -140,7 +140,7 @@ class ClusterTest(MemcachedCase):
         self.assertRegex(client.rest(), rb"\A(SERVER_ERROR [^\n]*\n)?\Z")
         wait_until(lambda: resets_connections(cluster["n1"]), WAIT_SECONDS, "new connections fail")
         cluster["n2"].start()
-        wait_until(lambda: not resets_connections(cluster["n1"]), WAIT_SECONDS, "the port opens")
+        self.assertEqual(self.connect_after_outage(cluster["n1"]).get("plain"), "6")
 
 
 class StatisticsTest(MemcachedCase):
