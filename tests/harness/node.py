@@ -113,7 +113,9 @@ class Node:
 
     def wait_for_clean_exit(self):
         code = self.wait()
-        if code != 0:
+        # No program can handle a signal that arrives while the system is still loading it.
+        was_loading = code == -signal.SIGTERM and self.log.stat().st_size == self.log_start
+        if code != 0 and not was_loading:
             raise AssertionError(f"{self.name} exited with {code} instead of 0")
         return code
 
