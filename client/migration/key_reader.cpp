@@ -87,6 +87,7 @@ void key_reader::list_surplus(const page_consumer& consume) {
     key_list own;
     for (auto& key : page)
       if (key != core::migration::marker_key
+          && key != core::migration::probe_key
           && !core::migration::is_staging_key(key)
           && link_.slots().has_key(key))
         own.push_back(std::move(key));

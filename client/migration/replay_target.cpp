@@ -16,6 +16,7 @@ namespace {
 
 using core::migration::import_phase;
 using core::migration::marker_key;
+using core::migration::probe_key;
 using core::migration::source_position;
 
 constexpr const char* take_over_script = R"(
@@ -106,6 +107,20 @@ void await_earlier_load(target_port& port,
       report.stop("another process keeps writing to the keyspaces; stop it, "
                   "and repeat the command");
   }
+}
+
+/// Whether the database has any key besides the marker and the probe.
+bool has_data(target_port& port, uint64_t database) {
+  auto size = port.require(database, {{"DBSIZE"}});
+  auto count = size.empty() ? 0 : size.front().number;
+  if (count == 0 || count > 2)
+    return count > 0;
+  auto found = false;
+  port.scan(database, [&](const std::vector<std::string>& keys) {
+    for (const auto& key : keys)
+      found = found || (key != marker_key && key != probe_key);
+  });
+  return found;
 }
 
 /// Whether the import of the marker puts `database` into `keyspace`.
@@ -235,6 +250,7 @@ std::optional<import_phase> replay_target::find() {
       check_new_mapping(*x);
     check_marker_rules(*status, report_);
     found_[database] = name;
+    former_owners_.insert(x->owner);
     all.push_back(std::move(*x));
   }
   auto whole = core::migration::combine_markers(all);
@@ -280,6 +296,29 @@ void replay_target::take_over() {
     await_earlier_load(port, databases(), report_);
 }
 
+bool replay_target::store_first_marker(keyspace& to, const std::string& name) {
+  auto is_in_use = has_data(port, to.port_database);
+  auto values = port.require(to.port_database, {{"GET", marker_key}});
+  to.stored = values.empty() ? std::string{} : values.front().text;
+  // An import that another process has taken over must leave no new marker.
+  store_state();
+  // A former owner can have stored a first marker too late, but no data.
+  auto seen = core::migration::decode_marker(to.stored);
+  auto is_leftover = seen && former_owners_.count(seen->owner) > 0;
+  if (is_in_use || (!to.stored.empty() && !is_leftover))
+    report_.stop("keyspace " + name
+                   + " has keys and no import in progress. If an import has "
+                     "finished, nothing is left to do; a new import needs an "
+                     "empty keyspace",
+                 exits::usage);
+  if (report_.ok() && !claimed_.empty())
+    target_libraries{port, to.port_database, report_}.load(
+      target_libraries{port, claimed_.begin()->second.port_database, report_}
+        .list(),
+      is_whole_server(state_));
+  return try_commit(to, {}).has_value();
+}
+
 bool replay_target::claim(uint64_t database) {
   if (claimed_.count(database) > 0)
     return true;
@@ -296,26 +335,18 @@ bool replay_target::claim(uint64_t database) {
   }
   if (!check_marker_rules(*status, report_))
     return false;
-  // An import that another process has taken over must leave no new marker.
+  // An import that another process has taken over must write no probe.
   store_state();
   auto number
     = report_.ok() ? port.find_database(status->name()) : std::nullopt;
   if (!number)
     return false;
-  auto size = port.require(*number, {{"DBSIZE"}});
-  if (!size.empty() && size.front().number != 0)
-    report_.stop("keyspace " + status->name()
-                   + " has keys and no import in progress. If an import has "
-                     "finished, nothing is left to do; a new import needs an "
-                     "empty keyspace",
-                 exits::usage);
-  if (report_.ok() && !claimed_.empty())
-    target_libraries{port, *number, report_}.load(
-      target_libraries{port, claimed_.begin()->second.port_database, report_}
-        .list(),
-      is_whole_server(state_));
-  if (report_.ok())
-    commit(claimed_[database] = {*number, has_partition_rules(*status)}, {});
+  keyspace to{*number, has_partition_rules(*status)};
+  if (!port.retry([&] {
+        return store_first_marker(to, status->name());
+      }))
+    return false;
+  claimed_[database] = std::move(to);
   // If this succeeds, any process that takes over will find the new marker.
   if (claimed_.size() > 1)
     store_state();
@@ -339,6 +370,15 @@ void replay_target::set_libraries(const library_sources& all,
 
 target_port::replies
 replay_target::commit(keyspace& to, std::vector<redis_command> commands) {
+  auto replies = try_commit(to, std::move(commands));
+  if (!replies)
+    report_.stop("another covey import has taken over, or the key "
+                 + std::string{marker_key} + " was changed");
+  return std::move(replies).value_or(target_port::replies{});
+}
+
+std::optional<target_port::replies>
+replay_target::try_commit(keyspace& to, std::vector<redis_command> commands) {
   ++state_.sequence;
   for (size_t i = 0; i < state_.shards.size(); ++i)
     state_.shards[i].applied = to.applied[i];
@@ -348,6 +388,7 @@ replay_target::commit(keyspace& to, std::vector<redis_command> commands) {
   commands.push_back({"SET", marker_key, next});
   commands.push_back({"EXEC"});
   target_port::replies result;
+  auto is_changed = false;
   port.retry([&] {
     auto seen
       = port.attempt(to.port_database,
@@ -357,17 +398,17 @@ replay_target::commit(keyspace& to, std::vector<redis_command> commands) {
     // An earlier attempt was applied, and only its reply was lost.
     if (seen->back().text == next)
       return true;
-    if (seen->back().text != to.stored) {
-      report_.stop("another covey import has taken over, or the key "
-                   + std::string{marker_key} + " was changed");
+    is_changed = seen->back().text != to.stored;
+    if (is_changed)
       return true;
-    }
     auto replies = port.attempt(to.port_database, commands);
     if (!replies || replies->back().what == core::reply::kind::nil)
       return false;
     result = std::move(*replies);
     return true;
   });
+  if (is_changed)
+    return std::nullopt;
   if (result.empty() || !result.back().is_error()) {
     to.stored = std::move(next);
   } else if (commands.size() == 3) {

@@ -7,6 +7,8 @@
 #include "covey/client/migration/libraries.hpp"
 #include "covey/core/redis/migration/marker.hpp"
 
+#include <set>
+
 namespace covey::client {
 
 /// A failure stops the import in the report.
@@ -85,6 +87,8 @@ private:
   /// Becomes the owner of the markers in `found_` that it does not own yet, and
   /// adds them to `all`.
   void take_markers(std::vector<marker>& all);
+  /// Returns false if the keyspace's marker has changed meanwhile.
+  bool store_first_marker(keyspace& to, const std::string& name);
   /// Even a source without keys needs a place for its position and libraries.
   void claim_any();
   /// Nothing if the keyspace has no unfinished import.
@@ -96,6 +100,10 @@ private:
   /// replies to the commands and to EXEC, or none if they were lost.
   target_port::replies commit(keyspace& to,
                               std::vector<redis_command> commands);
+  /// As `commit`, but returns nothing if another process has changed the
+  /// marker.
+  std::optional<target_port::replies>
+  try_commit(keyspace& to, std::vector<redis_command> commands);
   /// As `commit`, but an error stops the import.
   void require_commit(keyspace& to, redis_command x);
   /// Removes the keys of a shard with these slots, and keeps the marker.
@@ -117,6 +125,8 @@ private:
   marker state_;
   /// The keyspaces in which `find` has found a marker, by database.
   std::map<uint64_t, std::string> found_;
+  /// The owners of those markers.
+  std::set<std::string> former_owners_;
   std::map<uint64_t, keyspace> claimed_;
 };
 

@@ -1,6 +1,7 @@
 #include "covey/client/migration/target_port.hpp"
 
 #include "covey/client/common/retries.hpp"
+#include "covey/core/redis/migration/marker.hpp"
 
 #include <algorithm>
 
@@ -8,7 +9,8 @@ namespace covey::client {
 
 namespace {
 
-constexpr const char* probe_key = "covey:import:probe";
+using core::migration::probe_key;
+
 constexpr uint64_t max_probed_databases = 4096;
 constexpr std::chrono::seconds port_timeout{15};
 
@@ -141,27 +143,7 @@ void target_port::scan(
   } while (cursor != "0");
 }
 
-std::optional<uint64_t>
-target_port::find_database(const std::string& keyspace) {
-  if (!connect()) {
-    report_.stop("cannot use covey's Redis port at " + failure_
-                 + "; check --redis-port");
-    return std::nullopt;
-  }
-  auto how = with_long_timeout(opts_.request);
-  how.keyspace = keyspace;
-  auto is_settled_natively = [&](auto request) {
-    auto outcome = with_retries(request);
-    if (!outcome.ok())
-      report_.stop("cannot write to keyspace " + keyspace + ": " + outcome.text,
-                   exit_code(outcome.code));
-    return outcome.ok();
-  };
-  auto token = std::to_string(kv_.new_request_id().high);
-  if (!is_settled_natively([&] {
-        return kv_.put(probe_key, token, how);
-      }))
-    return std::nullopt;
+std::optional<uint64_t> target_port::find_probe(const std::string& token) {
   std::optional<uint64_t> result;
   for (uint64_t i = 0; i < max_probed_databases && !result; ++i) {
     std::optional<core::reply> found;
@@ -181,6 +163,43 @@ target_port::find_database(const std::string& keyspace) {
     if (found->text == token)
       result = i;
   }
+  return result;
+}
+
+std::optional<uint64_t>
+target_port::find_database(const std::string& keyspace) {
+  if (!connect()) {
+    report_.stop("cannot use covey's Redis port at " + failure_
+                 + "; check --redis-port");
+    return std::nullopt;
+  }
+  auto how = with_long_timeout(opts_.request);
+  how.keyspace = keyspace;
+  auto is_settled_natively = [&](auto request) {
+    auto outcome = with_retries(request);
+    if (!outcome.ok())
+      report_.stop("cannot write to keyspace " + keyspace + ": " + outcome.text,
+                   exit_code(outcome.code));
+    return outcome.ok();
+  };
+  std::optional<uint64_t> result;
+  // The process that this one takes over can overwrite or delete the probe.
+  if (!retry([&] {
+        auto token = std::to_string(kv_.new_request_id().high);
+        if (!is_settled_natively([&] {
+              return kv_.put(probe_key, token, how);
+            }))
+          return true;
+        result = find_probe(token);
+        if (result || !report_.ok())
+          return true;
+        failure_ = "another process changes the key " + std::string{probe_key};
+        auto stored = with_retries([&] {
+          return kv_.get(probe_key, how);
+        });
+        return !stored.ok() || stored.values == std::vector{token};
+      }))
+    return std::nullopt;
   is_settled_natively([&] {
     return kv_.remove(probe_key, how);
   });

@@ -37,6 +37,8 @@ private:
   bool connect();
   /// Returns false, and disconnects, if the attempt has to be repeated.
   bool is_settled(const core::reply& x);
+  /// The number of the database in which the probe key has this value.
+  std::optional<uint64_t> find_probe(const std::string& token);
 
   const import_arguments& opts_;
   client& kv_;

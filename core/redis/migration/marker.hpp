@@ -10,6 +10,8 @@
 namespace covey::core::migration {
 
 inline constexpr const char* marker_key = "covey:import";
+/// Exists briefly while an import looks for the database number of a keyspace.
+inline constexpr const char* probe_key = "covey:import:probe";
 
 /// DO NOT REORDER: stored.
 enum class import_phase : uint8_t {

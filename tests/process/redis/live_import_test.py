@@ -84,8 +84,30 @@ class FollowTest(ReplayCase):
         self.finish()
         self.assert_copied(server)
         server.set("too late", 1)
-        self.assertEqual(follower.wait(60), 3)
+        self.assertEqual(follower.wait(60), 3, self.said())
         self.assertEqual(self.default.exists("too late"), 0)
+
+    def test_a_late_first_marker_of_the_old_process_is_replaced(self) -> None:
+        server = self.source()
+        self.follow()
+        late_marker = self.default.get("covey:import")
+        self.follow()
+        self.db1.set("covey:import", late_marker)
+        run(self.connect(port_of(server), 1), "SET first 1")
+        self.await_follower(lambda: self.db1.exists("first"), "the write arrives")
+        self.finish()
+        self.assert_copied(server)
+
+    def test_the_probe_key_of_another_process_does_not_stop_an_import(self) -> None:
+        server = self.source()
+        self.follow()
+        run(self.connect(port_of(server), 1), "SET first 1")
+        for number in range(1000):
+            self.db1.set("covey:import:probe", number)
+        self.await_follower(lambda: self.db1.exists("first"), "the write arrives")
+        self.db1.set("covey:import:probe", "other")
+        self.finish()
+        self.assert_copied(server)
 
     def test_no_write_is_applied_twice_after_kills(self) -> None:
         server = self.source()
