@@ -342,9 +342,10 @@ bool replay_target::claim(uint64_t database) {
   if (!number)
     return false;
   keyspace to{*number, has_partition_rules(*status)};
-  if (!port.retry([&] {
-        return store_first_marker(to, status->name());
-      }))
+  // Each former owner can cause one repetition.
+  for (auto is_stored = false; !is_stored && report_.ok();)
+    is_stored = store_first_marker(to, status->name());
+  if (!report_.ok())
     return false;
   claimed_[database] = std::move(to);
   // If this succeeds, any process that takes over will find the new marker.
@@ -626,7 +627,7 @@ bool replay_target::release_expiry(const keyspace& in) {
     // With several partitions, the keys of a script must be in one slot.
     std::map<uint16_t, redis_command> groups;
     for (const auto& key : keys)
-      if (core::migration::is_staging_key(key))
+      if (key == probe_key || core::migration::is_staging_key(key))
         port.require(in.port_database, {{"DEL", key}});
       else
         groups[in.is_partitioned ? core::slot_of(key, true) : 0].push_back(key);

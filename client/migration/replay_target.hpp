@@ -114,8 +114,8 @@ private:
                     core::migration::source_position resume);
   /// Gives a MOVE or COPY the command that creates its key.
   void read_copied_key(write& x);
-  /// Also deletes unfinished copies of large keys. Returns false if no key was
-  /// held.
+  /// Also deletes unfinished copies of large keys, and the probe of a killed
+  /// process. Returns false if no key was held.
   bool release_expiry(const keyspace& in);
 
   const import_arguments& opts_;

@@ -105,7 +105,6 @@ class FollowTest(ReplayCase):
         for number in range(1000):
             self.db1.set("covey:import:probe", number)
         self.await_follower(lambda: self.db1.exists("first"), "the write arrives")
-        self.db1.set("covey:import:probe", "other")
         self.finish()
         self.assert_copied(server)
 
