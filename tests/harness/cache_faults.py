@@ -6,6 +6,7 @@ is back, a new process reads the keys.
 """
 
 import contextlib
+import itertools
 import signal
 import subprocess
 import threading
@@ -161,7 +162,14 @@ def cache_again(process: Application) -> None:
 
 def reconnect(process: Application) -> None:
     """pymemcache skips all commands for a second after a connection has failed."""
-    wait_until(lambda: process.ask("ready", "again") == "again", memcached.WAIT_SECONDS, "a write")
+    # Each attempt has its own key. If PHP's request for a session's lock times out, a paused server
+    # can still grant it later, and that lock never expires.
+    keys = (f"attempt{i}" for i in itertools.count())
+    wait_until(
+        lambda: process.ask(next(keys), "again") == "again",
+        memcached.WAIT_SECONDS,
+        f"{process.name} stores a value",
+    )
 
 
 def run_fault(servers: Servers, fault: str) -> Outcome:
