@@ -17,12 +17,13 @@ export async function run(port, caFile, password, first, keepSeconds) {
   const options = { connection, concurrency: 4, maxStalledCount: 100, removeOnComplete: { age: Number(keepSeconds) } };
   new Worker("soak", async (job) => print(`ran ${job.data.n}`), options)
     .on("completed", (job) => print(`completed ${job.data.n}`))
+    .on("failed", (job, error) => print(`failed ${job?.data.n} ${error}`))
     .on("error", print);
   const queue = new Queue("soak", { connection }).on("error", print);
   for (let n = Number(first); ; ++n) {
     print(`started ${n} ${Date.now() / 1000}`);
-    // The ID makes a retry safe.
-    const add = () => queue.add("job", { n }, { jobId: `job${n}`, delay: n % 5 ? 0 : 1000 });
+    // The ID makes a retry safe. A worker counts an error reply to a job's completion as a failed attempt.
+    const add = () => queue.add("job", { n }, { jobId: `job${n}`, attempts: 100, delay: n % 5 ? 0 : 1000 });
     while (!(await add().catch(print))) await sleep(400);
     print(`enqueued ${n} ${(Date.now() + 1) / 1000}`);
     await sleep(400);

@@ -39,6 +39,7 @@ def read_queue(cluster: SecureCluster) -> list[list[int]] | None:
         snapshot = client.pipeline().keys(f"{PREFIX}job*[0-9]")
         snapshot.zrange(f"{PREFIX}completed", 0, -1).zrange(f"{PREFIX}delayed", 0, -1)
         snapshot.lrange(f"{PREFIX}wait", 0, -1).lrange(f"{PREFIX}active", 0, -1)
+        snapshot.zrange(f"{PREFIX}failed", 0, -1)
         try:
             return [[int(x.split(b"job")[1]) for x in ids] for ids in snapshot.execute()]
         except redis.RedisError as error:
@@ -48,10 +49,12 @@ def read_queue(cluster: SecureCluster) -> list[list[int]] | None:
 
 def stored_jobs(cluster: SecureCluster) -> tuple[set[int], set[int]]:
     """All jobs, and the completed ones. Each job must be in exactly one state."""
-    jobs, *states = wait_until(lambda: read_queue(cluster), WAIT_SECONDS, "the queue is read")
+    queue = wait_until(lambda: read_queue(cluster), WAIT_SECONDS, "the queue is read")
+    jobs, *states, failed = queue
+    assert not failed, f"jobs have failed: {failed}"
     listed = [x for state in states for x in state]
     assert len(listed) == len(set(listed)), "a job is listed twice"
-    assert not (odd := set(jobs) ^ set(listed)), f"jobs have failed, or lack data or a state: {odd}"
+    assert not (odd := set(jobs) ^ set(listed)), f"jobs lack data or a state: {odd}"
     return set(jobs), set(states[0])
 
 
