@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import functools
+import logging
 import math
 import random
 import re
@@ -20,6 +21,8 @@ import checks
 from deployment import WAIT_SECONDS, SecureCluster
 from monitoring import eventually
 
+# Records the errors that the workers retry, which explain a stall.
+RETRIES = logging.getLogger("bank")
 TABLE = "Accounts"
 INDEX = "ByBalance"
 ACCOUNTS = [f"account{i}" for i in range(20)]
@@ -41,7 +44,9 @@ IMPATIENT = Config(connect_timeout=2, read_timeout=5, retries={"total_max_attemp
 PATIENT = Config(read_timeout=WAIT_SECONDS, retries={"total_max_attempts": 10})
 
 
-def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) -> sdk.Worker:
+def start_worker(
+    name: str, step: Callable[[Any], bool], clients: list[Any], first: int
+) -> sdk.Worker:
     """Uses the nodes in turn, so a failed step is retried in another data centre.
 
     Like a load balancer, it avoids a node for a while after a slow step.
@@ -60,14 +65,18 @@ def start_worker(step: Callable[[Any], bool], clients: list[Any], first: int) ->
             return step(turns[0])
         except exceptions.ClientError as error:
             reasons = error.response.get("CancellationReasons") or [error.response["Error"]]
-            if {x["Code"] for x in reasons} - {"None"} - RETRYABLE:
+            codes = {x["Code"] for x in reasons} - {"None"}
+            if codes - RETRYABLE:
                 raise
-            return False
-        except (exceptions.ConnectionError, exceptions.HTTPClientError):
-            return False
+            cause = ", ".join(sorted(codes))
+        except (exceptions.ConnectionError, exceptions.HTTPClientError) as error:
+            cause = type(error).__name__
         finally:
             if (end := time.monotonic()) > start + SLOW_STEP_SECONDS:
                 avoided, avoided_until = turns[0], end + AVOIDED_SECONDS
+        url = turns[0].meta.endpoint_url
+        RETRIES.warning("%s failed at %s after %.1f s: %s", name, url, end - start, cause)
+        return False
 
     return sdk.Worker(attempt, 0.4)
 
@@ -119,13 +128,13 @@ class Bank:
         clients = self.connect(cluster, "dynamodb", IMPATIENT)
         streams = self.connect(cluster, "dynamodbstreams", IMPATIENT)
         self.workers = {
-            "audit": start_worker(self.audit, clients, 0),
-            "index": start_worker(self.read_index, clients, 0),
-            "stream": start_worker(self.read_stream, streams, 0),
+            "audit": start_worker("audit", self.audit, clients, 0),
+            "index": start_worker("index", self.read_index, clients, 0),
+            "stream": start_worker("stream", self.read_stream, streams, 0),
         }
         for i, teller in enumerate(TELLERS):
             step = functools.partial(self.transfer, teller, random.Random(f"{seed} {teller}"))
-            self.workers[teller] = start_worker(step, clients, i)
+            self.workers[teller] = start_worker(teller, step, clients, i)
 
     def connect(
         self, cluster: SecureCluster, service: str = "dynamodb", config: Config = PATIENT

@@ -3,6 +3,7 @@
 import argparse
 import functools
 import itertools
+import logging
 import math
 import random
 import shutil
@@ -225,6 +226,7 @@ def main() -> None:
     use_small_log_files()
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir()
+    logging.basicConfig(filename=LOGS / "retries.log", format="%(asctime)s %(message)s")
     report(f"seed {options.seed}; the logs will be saved in {LOGS}")
     with ExitStack() as stack:
         Soak(stack, options.seed).run(options.seconds, options.only)
