@@ -12,7 +12,8 @@ namespace {
 /// Further waiters reserve nothing.
 constexpr size_t max_reserving_waiters = 10'000;
 /// An operation that meets more locks than this might never find all its keys
-/// free, so it reserves the whole partition against new locks.
+/// free, so it reserves the whole partition against new locks. A read with more
+/// keys than this first reserves all of them.
 constexpr size_t max_reserved_places = 3;
 
 } // namespace
@@ -81,8 +82,9 @@ key_locks::rank key_locks::seniority() const {
 
 key_locks::waiter& key_locks::wait() {
   refused_members_.insert(current_.member);
-  auto [i, is_new]
-    = waiters_.try_emplace(current_.id, waiter{seniority(), {now_ms_}});
+  auto [i, is_new] = waiters_.try_emplace(
+    current_.id,
+    waiter{seniority(), {now_ms_}, now_ms_ + timeouts_.stuck_ms()});
   auto& x = i->second;
   if (is_new && current_.max_wait_ms)
     x.too_late_ms
@@ -101,14 +103,22 @@ bool key_locks::begin_step(uint64_t age_ms,
          || now_ms_ < own->second.too_late_ms;
 }
 
-void key_locks::reserve(waiter& x, std::string_view place) {
-  if (waiters_.size() > max_reserving_waiters
-      || std::count(x.places.begin(), x.places.end(), place) != 0)
-    return;
-  if (x.places.size() >= max_reserved_places)
-    place = whole;
+bool key_locks::should_reserve_all(size_t keys) const {
+  // The more operations wait, the fewer keys each may add to the queues.
+  return keys > max_reserved_places
+         && keys * waiters_.size() <= max_reserving_waiters;
+}
+
+void key_locks::reserve(std::string_view place) {
+  enqueue(wait(), place);
+}
+
+bool key_locks::enqueue(waiter& x, std::string_view place) {
+  if (waiters_.size() > max_reserving_waiters)
+    return false;
   if (queues_[std::string{place}].emplace(x.seniority, current_.id).second)
     x.places.emplace_back(place);
+  return true;
 }
 
 bool key_locks::is_stuck(uint64_t holder) const {
@@ -127,7 +137,9 @@ bool key_locks::is_reserved(std::string_view place) const {
         && x.tries.is_expected(now_ms_, timeouts_)
         // A key must not stay free for a waiter whose next try comes too late.
         && x.tries.seen_ms + x.tries.pause_ms < x.too_late_ms
-        && now_ms_ < x.too_late_ms && (!x.stuck_at || *x.stuck_at == place))
+        && now_ms_ < x.too_late_ms
+        && (now_ms_ < x.reserves_all_until_ms || x.met.count(place) != 0)
+        && (!x.stuck_at || *x.stuck_at == place))
       return true;
   return false;
 }
@@ -154,7 +166,10 @@ bool key_locks::admits(std::string_view place) {
   current_.has_met_stuck_holder = lock != held_.end() && is_stuck(lock->second);
   if (current_.has_met_stuck_holder)
     x.stuck_at = place;
-  reserve(x, place);
+  if (x.met.count(place) == 0 && x.met.size() >= max_reserved_places)
+    place = whole;
+  if (enqueue(x, place))
+    x.met.emplace(place);
   return false;
 }
 

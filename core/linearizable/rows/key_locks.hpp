@@ -66,6 +66,12 @@ public:
   /// Makes the operation obey reservations. False while an older operation with
   /// many keys waits for their locks.
   bool admits_new_locks();
+  /// Whether a read that was just refused should `reserve` all its keys,
+  /// because it would otherwise wait for one lock after another.
+  bool should_reserve_all(size_t keys) const;
+  /// For an operation that was just refused, whether or not `place` is locked.
+  /// This ends by itself, because a failure elsewhere may prolong the wait.
+  void reserve(std::string_view place);
   /// The current operation was refused because of a stuck holder.
   bool has_met_stuck_holder() const {
     return current_.has_met_stuck_holder;
@@ -132,9 +138,14 @@ private:
   struct waiter {
     rank seniority{};
     retry_pace tries{};
+    /// From this time on, only the places in `met` are reserved.
+    uint64_t reserves_all_until_ms = 0;
     /// Set while it waits for a lock that is stuck.
     std::optional<std::string> stuck_at{};
+    /// All places in whose queues it stands.
     std::vector<std::string> places{};
+    /// The few places that have refused it.
+    std::set<std::string, std::less<>> met{};
     bool is_served = false;
     /// From this time on, it takes no lock.
     uint64_t too_late_ms = UINT64_MAX;
@@ -143,7 +154,8 @@ private:
   /// Notes that the current operation is refused.
   waiter& wait();
   rank seniority() const;
-  void reserve(waiter& x, std::string_view place);
+  /// Returns false if there are too many waiters.
+  bool enqueue(waiter& x, std::string_view place);
   bool is_stuck(uint64_t holder) const;
   bool is_reserved(std::string_view place) const;
   void forget(uint64_t id);

@@ -107,6 +107,11 @@ step_reply participant::read(const transaction_step& x, operation& body,
                              execution_context& context) {
   std::set<std::string> touched;
   auto reply = evaluate(x, body, context, touched, [](const database&) {});
+  if (auto& locks = rows_.notes().locks;
+      reply.result.status == operation_status::locked
+      && locks.should_reserve_all(x.keys.size()))
+    for (const auto& key : x.keys)
+      locks.reserve(row_key::place(context.slot_for(key), key));
   if (x.what != step_type::read || reply.what != verdict_type::done
       || reply.result.status != operation_status::ok)
     return reply;

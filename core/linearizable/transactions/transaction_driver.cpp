@@ -13,6 +13,8 @@ namespace {
 
 /// A read takes locks after this many rounds have met a change.
 constexpr uint32_t max_unlocked_reads = 2;
+/// After one such round, it takes them if it has used this share of its time.
+constexpr uint64_t slow_read_percent = 10;
 /// The home's timeout doubles for each attempt that it has aborted, because
 /// renewals may be delayed, and release 0.4 ignores them.
 constexpr uint32_t max_timeout_doublings = 3;
@@ -77,7 +79,7 @@ public:
              && channel_.round_trip_ms() < raft::distant_round_trip_ms
              && !std::exchange(has_probed_, true))
       probe_watches(*list, *ks);
-    else if (!request_.writes && unlocked_reads_++ < max_unlocked_reads)
+    else if (!request_.writes && take_unlocked_read())
       send_round(kind::read, 0, parts_.size(),
                  &transaction_driver::check_reads);
     else
@@ -101,6 +103,14 @@ private:
   bool may_wait(size_t i) const {
     return i + 1 >= prepared_end_
            || std::holds_alternative<pin_request>(request_.body);
+  }
+
+  /// The first attempt is always without locks. If waiting alone made a read
+  /// take locks, readers could keep each other waiting without any writer.
+  bool take_unlocked_read() {
+    auto is_slow = 100 * (channel_.now_ms() - began_ms_)
+                   > slow_read_percent * (give_up_ms_ - began_ms_);
+    return unlocked_reads_++ < (is_slow ? 1 : max_unlocked_reads);
   }
 
   void send_step(size_t i, transaction_step step, continuation then) {

@@ -223,6 +223,42 @@ CAF_TEST(transactions on a hot key keep their rate when most must give up) {
   }
 }
 
+CAF_TEST(steady writers do not starve a read of many keys) {
+  constexpr size_t keys = 24;
+  cluster x{led_from_the_east(2), {40}};
+  auto tags = x.tags();
+  auto key = [&tags](size_t i) {
+    return tags[i % tags.size()] + std::to_string(i % keys);
+  };
+  command_lines gets;
+  for (size_t i = 0; i < keys; ++i)
+    gets.push_back({"get", key(i)});
+  size_t writers = 0;
+  size_t commits = 0;
+  size_t reads = 0;
+  auto is_reading = false;
+  for (; reads < 10 || writers > 0; x.step()) {
+    for (; reads < 10 && writers < 3; ++writers) {
+      auto i = x.random() % keys;
+      x.begin(
+        x.random() % x.nodes.size(),
+        {{"incr", key(i)}, {"incr", key(i + 1)}, {"incr", key(i + keys / 2)}},
+        false, [&](const response& y) {
+          --writers;
+          commits += y.reply ? 1 : 0;
+        });
+    }
+    if (reads < 10 && !std::exchange(is_reading, true))
+      x.begin(2, gets, false, [&](const response& y) {
+        CAF_MESSAGE("a read took " << y.elapsed_ms << " ms");
+        CAF_CHECK(y.reply.has_value());
+        is_reading = false;
+        ++reads;
+      });
+  }
+  CAF_CHECK_GREATER(commits, 3 * reads);
+}
+
 CAF_TEST(an eventual read stays in its data centre) {
   cluster x{led_from_the_east(1)};
   x.call(0, {"set", "k", "v"});

@@ -206,6 +206,43 @@ CAF_TEST(an operation on many keys keeps new locks out) {
   CAF_CHECK(result_of(younger).status == operation_status::ok);
 }
 
+CAF_TEST(a read of many keys reserves them all for a limited time) {
+  transaction wide{{}, {get_step("c")}};
+  for (const auto* key : {"a", "{a}1", "{a}2", "{a}3"})
+    wide.steps.push_back(get_step(key));
+  begin(transfer());
+  run_steps(2);
+  auto decision = std::exchange(queue, {});
+  auto read = begin(wide);
+  run_steps();
+  auto younger = begin({{}, {add_step("{b}1", 1), add_step("{a}3", 1)}});
+  auto unrelated = begin({{}, {add_step("{b}2", 1), add_step("{a}4", 1)}});
+  run_steps();
+  CAF_CHECK(!*read && !*younger && *unrelated);
+  // The driver of the transfer renews its lock, so the lock is never stuck.
+  for (uint64_t ms = 0; ms < lock_timeouts{}.stuck_ms(); ms += 100) {
+    pass(100);
+    for (auto& f : std::exchange(paused, {}))
+      f();
+    run_steps();
+  }
+  CAF_CHECK(!*read && *younger);
+  queue.insert(queue.begin(), decision.begin(), decision.end());
+  CAF_CHECK(result_of(read).status == operation_status::ok);
+  CAF_CHECK(result_of(younger).status == operation_status::ok);
+}
+
+CAF_TEST(a slow read takes locks after one change and never before) {
+  auto read = begin({{}, {get_step("a"), get_step("b")}});
+  pass(10'000);
+  run_steps(2);
+  CAF_CHECK(!is_locked("a"));
+  call({"incr", "a"});
+  run_steps(4);
+  CAF_CHECK(is_locked("a"));
+  CAF_CHECK(result_of(read).status == operation_status::ok);
+}
+
 CAF_TEST(a read that keeps meeting changes takes locks) {
   auto read = begin(
     {0,
