@@ -9,25 +9,12 @@ namespace covey::core {
 
 namespace {
 
-/// Further waiters reserve nothing.
-constexpr size_t max_reserving_waiters = 10'000;
 /// An operation that meets more locks than this might never find all its keys
 /// free, so it reserves the whole partition against new locks. A read with more
 /// keys than this first reserves all of them.
 constexpr size_t max_reserved_places = 3;
 
 } // namespace
-
-void key_locks::retry_pace::note_try(uint64_t now_ms) {
-  pause_ms = std::max(pause_ms, now_ms - seen_ms);
-  seen_ms = now_ms;
-}
-
-bool key_locks::retry_pace::is_expected(uint64_t now_ms,
-                                        const lock_timeouts& timeouts) const {
-  return now_ms < seen_ms + std::min(pause_ms, timeouts.abort_ms())
-                    + timeouts.contact_ms();
-}
 
 void key_locks::begin_operation(uint64_t id, uint32_t member, bool writes,
                                 uint64_t now_ms) {
@@ -39,53 +26,37 @@ void key_locks::begin_operation(uint64_t id, uint32_t member, bool writes,
   next_purge_ms_ = now_ms + memory_ms / 4;
   if (drain_ && drain_->seen_ms + memory_ms <= now_ms)
     drain_.reset();
-  for (const auto& [other, x] : waiters_)
+  for (const auto& [other, x] : waiters_.all())
     if (other != id && x.tries.seen_ms + memory_ms <= now_ms)
       served_.push_back(other);
 }
 
 void key_locks::end_operation() {
   current_.takes_locks = false;
-  if (auto own = waiters_.find(current_.id); own != waiters_.end()) {
-    own->second.is_served = true;
+  if (waiters_.mark_served(current_.id))
     served_.push_back(current_.id);
-  }
 }
 
 void key_locks::end_batch() {
   if (served_.empty())
     return;
   for (auto id : std::exchange(served_, {}))
-    forget(id);
+    waiters_.forget(id);
   woken_.merge(std::exchange(refused_members_, {}));
 }
 
-void key_locks::forget(uint64_t id) {
-  auto gone = waiters_.extract(id);
-  if (!gone)
-    return;
-  for (const auto& place : gone.mapped().places) {
-    auto queue = queues_.find(place);
-    queue->second.erase(gone.mapped().seniority);
-    if (queue->second.empty())
-      queues_.erase(queue);
-  }
-}
-
-key_locks::rank key_locks::seniority() const {
-  auto own = waiters_.find(current_.id);
-  return own != waiters_.end()
+lock_waiters::rank key_locks::seniority() const {
+  auto own = waiters_.all().find(current_.id);
+  return own != waiters_.all().end()
            ? own->second.seniority
-           : rank{static_cast<int64_t>(now_ms_ - current_.age_ms),
-                  sequence_ + 1};
+           : lock_waiters::rank{static_cast<int64_t>(now_ms_ - current_.age_ms),
+                                sequence_ + 1};
 }
 
-key_locks::waiter& key_locks::wait() {
+lock_waiters::waiter& key_locks::wait() {
   refused_members_.insert(current_.member);
-  auto [i, is_new] = waiters_.try_emplace(
-    current_.id,
-    waiter{seniority(), {now_ms_}, now_ms_ + timeouts_.stuck_ms()});
-  auto& x = i->second;
+  auto [x, is_new] = waiters_.add(
+    current_.id, {seniority(), {now_ms_}, now_ms_ + timeouts_.stuck_ms()});
   if (is_new && current_.max_wait_ms)
     x.too_late_ms
       = now_ms_ + std::min(*current_.max_wait_ms, UINT64_MAX - now_ms_);
@@ -98,27 +69,20 @@ bool key_locks::begin_step(uint64_t age_ms,
                            std::optional<uint64_t> max_wait_ms) {
   current_.age_ms = age_ms;
   current_.max_wait_ms = max_wait_ms;
-  auto own = waiters_.find(current_.id);
-  return !max_wait_ms || own == waiters_.end()
+  auto own = waiters_.all().find(current_.id);
+  return !max_wait_ms || own == waiters_.all().end()
          || now_ms_ < own->second.too_late_ms;
 }
 
 bool key_locks::should_reserve_all(size_t keys) const {
   // The more operations wait, the fewer keys each may add to the queues.
   return keys > max_reserved_places
-         && keys * waiters_.size() <= max_reserving_waiters;
+         && keys * waiters_.all().size() <= lock_waiters::max_reserving;
 }
 
 void key_locks::reserve(std::string_view place) {
-  enqueue(wait(), place);
-}
-
-bool key_locks::enqueue(waiter& x, std::string_view place) {
-  if (waiters_.size() > max_reserving_waiters)
-    return false;
-  if (queues_[std::string{place}].emplace(x.seniority, current_.id).second)
-    x.places.emplace_back(place);
-  return true;
+  wait();
+  waiters_.enqueue(current_.id, place);
 }
 
 bool key_locks::is_stuck(uint64_t holder) const {
@@ -126,22 +90,7 @@ bool key_locks::is_stuck(uint64_t holder) const {
 }
 
 bool key_locks::is_reserved(std::string_view place) const {
-  auto queue = queues_.find(place);
-  if (queue == queues_.end())
-    return false;
-  auto own = seniority();
-  for (auto i = queue->second.begin();
-       i != queue->second.end() && i->first < own; ++i)
-    if (const auto& x = waiters_.at(i->second);
-        !x.is_served
-        && x.tries.is_expected(now_ms_, timeouts_)
-        // A key must not stay free for a waiter whose next try comes too late.
-        && x.tries.seen_ms + x.tries.pause_ms < x.too_late_ms
-        && now_ms_ < x.too_late_ms
-        && (now_ms_ < x.reserves_all_until_ms || x.met.count(place) != 0)
-        && (!x.stuck_at || *x.stuck_at == place))
-      return true;
-  return false;
+  return waiters_.is_reserved(place, seniority(), now_ms_, timeouts_);
 }
 
 bool key_locks::collect(std::set<std::string>* to) {
@@ -168,7 +117,7 @@ bool key_locks::admits(std::string_view place) {
     x.stuck_at = place;
   if (x.met.count(place) == 0 && x.met.size() >= max_reserved_places)
     place = whole;
-  if (enqueue(x, place))
+  if (waiters_.enqueue(current_.id, place))
     x.met.emplace(place);
   return false;
 }

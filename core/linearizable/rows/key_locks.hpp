@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/rows/lock_timeouts.hpp"
+#include "covey/core/linearizable/rows/lock_waiters.hpp"
 
 #include <cstdint>
 #include <map>
@@ -10,7 +11,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace covey::core {
@@ -34,7 +34,7 @@ public:
 
   /// While this is false, nothing else needs to be called for an operation.
   bool is_in_use() const {
-    return touched_ != nullptr || !holders_.empty() || !waiters_.empty()
+    return touched_ != nullptr || !holders_.empty() || !waiters_.all().empty()
            || drain_.has_value();
   }
   /// Steps and chores set these from the measured round trip.
@@ -109,10 +109,6 @@ public:
   std::set<uint32_t> take_woken();
 
 private:
-  /// When the operation or its transaction began, and its number. Less is
-  /// older.
-  using rank = std::pair<int64_t, uint64_t>;
-
   struct attempt {
     uint64_t id = 0;
     uint32_t member = 0;
@@ -126,48 +122,19 @@ private:
     uint64_t since_ms = 0;
     uint64_t renewed_ms = 0;
   };
-  /// When a refused operation last came, and the longest pause before a try.
-  struct retry_pace {
-    uint64_t seen_ms = 0;
-    uint64_t pause_ms = 0;
-
-    void note_try(uint64_t now_ms);
-    /// The next try is not overdue, so the operation's claims still count.
-    bool is_expected(uint64_t now_ms, const lock_timeouts& timeouts) const;
-  };
-  struct waiter {
-    rank seniority{};
-    retry_pace tries{};
-    /// From this time on, only the places in `met` are reserved.
-    uint64_t reserves_all_until_ms = 0;
-    /// Set while it waits for a lock that is stuck.
-    std::optional<std::string> stuck_at{};
-    /// All places in whose queues it stands.
-    std::vector<std::string> places{};
-    /// The few places that have refused it.
-    std::set<std::string, std::less<>> met{};
-    bool is_served = false;
-    /// From this time on, it takes no lock.
-    uint64_t too_late_ms = UINT64_MAX;
-  };
 
   /// Notes that the current operation is refused.
-  waiter& wait();
-  rank seniority() const;
-  /// Returns false if there are too many waiters.
-  bool enqueue(waiter& x, std::string_view place);
+  lock_waiters::waiter& wait();
+  lock_waiters::rank seniority() const;
   bool is_stuck(uint64_t holder) const;
   bool is_reserved(std::string_view place) const;
-  void forget(uint64_t id);
 
   /// The holder of each place.
   std::map<std::string, uint64_t, std::less<>> held_;
   /// Holders and waiters share one sequence.
   std::map<uint64_t, holder_times> holders_;
   uint64_t sequence_ = 0;
-  std::unordered_map<uint64_t, waiter> waiters_;
-  /// For each place: the IDs of its waiters, by seniority.
-  std::map<std::string, std::map<rank, uint64_t>, std::less<>> queues_;
+  lock_waiters waiters_;
   std::vector<uint64_t> served_;
   std::set<uint32_t> refused_members_;
   std::set<uint32_t> woken_;
