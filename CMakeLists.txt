@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(covey VERSION 0.6.0 LANGUAGES CXX C)
+project(covey VERSION 0.7.0 LANGUAGES CXX C)
 
 # Another project, which has this one by FetchContent or add_subdirectory, gets
 # the client library: nodes need more of Debian's packages.

@@ -6,7 +6,7 @@
 
 namespace covey::core {
 
-inline constexpr const char* build_version = "0.6.0";
+inline constexpr const char* build_version = "0.7.0";
 
 /// Seven hex digits, followed by "-dirty" if tracked files were modified; or
 /// "unknown". Defined by core/commit.cmake.
