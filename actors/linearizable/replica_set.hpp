@@ -65,7 +65,7 @@ struct node_conditions {
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
   /// The features that all members have.
-  core::feature_set features{core::format_of(core::feature::string_pieces)};
+  core::feature_set features{core::newest_epoch_format};
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
   /// Only ticks call it. Empty: all members are near and connected.

@@ -70,7 +70,7 @@ public:
   /// For a feature that needs the cluster version. Only ports that use such a
   /// feature need to know.
   virtual bool may_use(core::feature) const {
-    return false;
+    return true;
   }
   virtual uint64_t date_ms() const = 0;
   virtual uint64_t random() = 0;
