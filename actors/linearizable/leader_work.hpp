@@ -35,7 +35,7 @@ class leader_work {
 public:
   struct task {
     storage::row_view rows;
-    core::execution_context context;
+    core::host_context context;
     /// No further batch starts after this time.
     uint64_t end_us = UINT64_MAX;
     /// Rows to delete besides those that the batches make up for; empty: none.

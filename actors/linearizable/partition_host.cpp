@@ -514,6 +514,8 @@ partition_host_actor::behavior_type partition_host_state::start(
   };
   if (is_planted(config.planted, planted_bug::keep_effects_at_limit))
     execution.planted = core::raft::planted_bug::keep_effects_at_limit;
+  if (is_planted(config.planted, planted_bug::abort_parts_after_damage))
+    execution.planted = core::raft::planted_bug::abort_parts_after_damage;
   if (is_planted(config.planted, planted_bug::reuse_stale_term))
     replicas.raft.planted = core::raft::planted_bug::reuse_stale_term;
   if (is_planted(config.planted, planted_bug::ignore_fitness))

@@ -73,7 +73,7 @@ void take_runnable(std::vector<received_batch>& queue,
 }
 
 void apply_settings(const core::partition_settings& settings,
-                    core::execution_context& context) {
+                    core::host_context& context) {
   context.read_only = settings.is_read_only;
   context.standby = settings.standby;
   // A standby equals a point, and later points delete the expired keys.
@@ -220,7 +220,7 @@ void partition_leader::lend(leader_work::task x, bool is_long) {
 }
 
 void partition_leader::start(std::vector<received_batch>& queue,
-                             const core::execution_context& context,
+                             const core::host_context& context,
                              turn_budget& budget) {
   auto& batches = work_->batches;
   auto writes = may_write(queue, budget);
@@ -351,7 +351,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
 
 void partition_leader::execute(std::vector<received_batch>& queue,
                                const core::partition_settings& settings,
-                               core::execution_context context,
+                               core::host_context context,
                                turn_budget& budget) {
   if (*phase_ == phase::done) {
     propose(queue, budget);

@@ -43,7 +43,7 @@ void take_runnable(std::vector<received_batch>& queue,
                    bool may_write);
 /// Sets the part of the context that follows from the logged settings.
 void apply_settings(const core::partition_settings& settings,
-                    core::execution_context& context);
+                    core::host_context& context);
 
 /// Lasts for one term. It runs batches on the event loop if they cannot take
 /// long or wait for the disk, and otherwise lends its executor to a helper
@@ -119,7 +119,7 @@ public:
   /// entry. Raft must be serving.
   void execute(std::vector<received_batch>& queue,
                const core::partition_settings& settings,
-               core::execution_context context, turn_budget& budget);
+               core::host_context context, turn_budget& budget);
   /// Appends the responses that may leave now.
   void release(std::vector<addressed_response>& out);
   /// Responds to all batches, because the term has ended.
@@ -151,7 +151,7 @@ private:
   bool expects_hits(const leader_work::task& x) const;
   void lend(leader_work::task x, bool is_long);
   void start(std::vector<received_batch>& queue,
-             const core::execution_context& context, turn_budget& budget);
+             const core::host_context& context, turn_budget& budget);
   /// True while a large entry must wait for its announcement to leave.
   bool announce_large_entry();
   void propose(std::vector<received_batch>& queue, turn_budget& budget);

@@ -34,7 +34,7 @@ bool partition_replica::has_work(const turn_budget& budget) const {
 }
 
 void partition_replica::execute(const core::partition_settings& settings,
-                                const core::execution_context& context,
+                                const core::host_context& context,
                                 turn_budget& budget) {
   if (!is_serving())
     return;
@@ -47,7 +47,7 @@ void partition_replica::execute(const core::partition_settings& settings,
 }
 
 void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
-                                          core::execution_context context,
+                                          core::host_context context,
                                           turn_budget& budget) {
   const auto& group = raft_.group();
   const auto& settings = host_.store.settings().of(space_);

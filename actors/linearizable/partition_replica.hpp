@@ -85,11 +85,11 @@ public:
 
   /// As `partition_leader::execute`, if this replica is a serving leader.
   void execute(const core::partition_settings& settings,
-               const core::execution_context& context, turn_budget& budget);
+               const core::host_context& context, turn_budget& budget);
   /// Runs the queued stale reads if the replica is at most `limit_ms` behind at
   /// the monotonic `now_ms`, and otherwise refuses them. 0 refuses all.
   void serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
-                         core::execution_context context, turn_budget& budget);
+                         core::host_context context, turn_budget& budget);
   /// The arguments are those of `raft::node::take_output`.
   void write(bool may_send_pages, bool may_postpone);
   /// Appends the responses that may leave now. Returns Raft's output, of which

@@ -45,11 +45,11 @@ core::eviction_settings room_of(const core::placed_keyspace& ks,
   return result;
 }
 
-core::execution_context context_of(const core::placed_keyspace& ks,
-                                   const core::partition_id& id,
-                                   const replica_set_options& options,
-                                   const node_conditions& now) {
-  core::execution_context result;
+core::host_context context_of(const core::placed_keyspace& ks,
+                              const core::partition_id& id,
+                              const replica_set_options& options,
+                              const node_conditions& now) {
+  core::host_context result;
   result.now_ms = now.date_ms;
   result.clock_doubt_ms = now.clock_doubt_ms;
   result.logs_expiry = !is_planted(options.raft.planted,
@@ -58,12 +58,13 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   result.audience = options.audience.get();
   result.hash_tags = ks.hash_tags;
   const auto* added = core::find_added_partition(ks, id.index);
-  result.first_slot = result.root_slot = core::first_slot_of_partition(
+  result.root_slot = core::first_slot_of_partition(
     ks, added != nullptr ? core::initial_partition_of(ks, added->first_slot)
                          : id.index);
-  result.end_slot = added != nullptr
-                      ? result.first_slot
-                      : core::first_slot_of_partition(ks, id.index + 1);
+  result.initial_range
+    = {result.root_slot, added != nullptr
+                           ? result.root_slot
+                           : core::first_slot_of_partition(ks, id.index + 1)};
   result.limits = options.limits;
   result.limits.key_bytes = core::key_limit(
     result.limits.key_bytes, ks, now.features.has(core::feature::long_keys));

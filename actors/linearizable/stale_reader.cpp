@@ -74,7 +74,7 @@ void stale_reader::collect(turn_budget& budget) {
     work_ = std::make_shared<work>(host_.execution, space_);
 }
 
-void stale_reader::execute(core::execution_context context,
+void stale_reader::execute(core::host_context context,
                            core::read_horizon horizon, turn_budget& budget) {
   if (!work_->is_lent && !work_->batches.empty())
     collect(budget);

@@ -27,7 +27,7 @@ public:
   }
   /// Whether `execute` would make progress.
   bool has_work(const turn_budget& budget) const;
-  void execute(core::execution_context context, core::read_horizon horizon,
+  void execute(core::host_context context, core::read_horizon horizon,
                turn_budget& budget);
   /// Refuses the batches that have not started, or with `is_void` all of them.
   void refuse(turn_budget& budget, bool is_void = false);

@@ -136,6 +136,10 @@ enum class planted_bug : uint8_t {
   reuse_stale_term,
   /// A Raft leader ignores which nodes are sick.
   ignore_fitness,
+  /// A leader with a damaged range takes the initial range of its partition for
+  /// the present one, and aborts the prepared parts that lie outside that
+  /// range.
+  abort_parts_after_damage,
 };
 
 } // namespace covey

@@ -151,8 +151,15 @@ std::string executor::run_items(const batch& x, execution_context& context) {
   return results;
 }
 
+execution_context executor::follow(const host_context& host) {
+  execution_context context{host, host.initial_range};
+  evictor_.follow(context);
+  splits_.follow(context);
+  return context;
+}
+
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
-                                         execution_context context) {
+                                         const host_context& host) {
   reads_applied_rows_ = false;
   auto is_remembered
     = x.writes
@@ -165,9 +172,8 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     if (x.number == last.number)
       return std::move(last.results);
   }
+  auto context = follow(host);
   context.sender_boot = x.number.run;
-  evictor_.follow(context);
-  splits_.follow(context);
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
   if (x.is_plain_read && context.may_read_applied_rows
@@ -209,15 +215,20 @@ bool executor::has_abandoned_work() const {
          || transactions_.intents().has_overdue(monotonic_ms);
 }
 
-void executor::release_abandoned_work(const execution_context& context) {
+void executor::release_abandoned_work(const host_context& host) {
+  if (is_planted(options_.planted, raft::planted_bug::abort_parts_after_damage))
+    return release_pins_and_parts({host, host.initial_range});
+  release_pins_and_parts(follow(host));
+}
+
+void executor::release_pins_and_parts(const execution_context& context) {
   if (auto id = rows_.pins().find_idle(now_ms()))
     rows_.pins().release(*id);
   transactions_.intents().expire(context, now_ms());
 }
 
-size_t executor::do_chores(execution_context context, size_t budget) {
-  evictor_.follow(context);
-  splits_.follow(context);
+size_t executor::do_chores(const host_context& host, size_t budget) {
+  auto context = follow(host);
   auto count = delete_rows(context, budget);
   if (splits_.may_sweep())
     count += evictor_.evict(context, budget, splits_.has_foreign_rows());
@@ -236,7 +247,7 @@ size_t executor::delete_rows(const execution_context& context, size_t budget) {
   budget += share;
   if (budget == 0)
     return 0;
-  release_abandoned_work(context);
+  release_pins_and_parts(context);
   auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget, share) : 0;
   swept += splits_.do_chores(context, budget);
   return swept + retries_.do_chores(now_ms(), budget)

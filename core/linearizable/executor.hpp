@@ -34,7 +34,7 @@ public:
   /// before the open entry is committed. They are empty if the context's meter
   /// has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
-                                 execution_context context);
+                                 const host_context& host);
   /// Of the last `run`.
   bool has_read_applied_rows() const {
     return reads_applied_rows_;
@@ -54,7 +54,7 @@ public:
   /// Deletes up to about `budget` expired or unreachable rows, and one more for
   /// each row of the open entry, so that deletion keeps up with any writes.
   /// Returns how many it deleted. Call it once for each entry.
-  size_t do_chores(execution_context context, size_t budget);
+  size_t do_chores(const host_context& host, size_t budget);
   /// A large entry's chores are spread over several. No batch may run until
   /// they are done.
   bool owes_chores() const {
@@ -62,7 +62,7 @@ public:
   }
   /// The chores that end idle pins and overdue transactions. They scan no rows.
   bool has_abandoned_work() const;
-  void release_abandoned_work(const execution_context& context);
+  void release_abandoned_work(const host_context& host);
   session_sweeper& sessions() {
     return sessions_;
   }
@@ -118,6 +118,9 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
+  /// Applies the host's settings, and adds the range that is then served.
+  execution_context follow(const host_context& host);
+  void release_pins_and_parts(const execution_context& context);
   /// All chores but eviction.
   size_t delete_rows(const execution_context& context, size_t budget);
   bool has_rows_to_delete(uint64_t date_ms, bool may_expire,

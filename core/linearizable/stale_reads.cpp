@@ -76,7 +76,7 @@ uint64_t stale_executor::settled_ms(row_reader& stored, uint64_t current_ms) {
 }
 
 std::string stale_executor::run(row_reader& stored, const batch& x,
-                                execution_context context,
+                                const host_context& host,
                                 read_horizon horizon) {
   auto for_leader = [] {
     return operation_result{operation_status::deferred, {}, {}};
@@ -86,6 +86,7 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   // The protocol's notes must not be reset for totals that are unknown.
   if (stored.has_missed())
     return {};
+  execution_context context{host, host.initial_range};
   context.is_stale = true;
   context.logs_expiry = false;
   owned_range range{rows};

@@ -72,7 +72,7 @@ public:
   /// Returns the encoded results of the first items. An item that only the
   /// leader can run gets the status `deferred`. The results are empty if the
   /// context's meter has postponed the first item.
-  std::string run(row_reader& stored, const batch& x, execution_context context,
+  std::string run(row_reader& stored, const batch& x, const host_context& host,
                   read_horizon horizon);
   /// Of the last `run`.
   execution_times take_times() {

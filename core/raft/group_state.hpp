@@ -58,6 +58,7 @@ enum class planted_bug : uint8_t {
   ignore_staleness,
   stale_read_ignores_range,
   ignore_majority_age,
+  abort_parts_after_damage,
   skip_pending_key,
   skip_pending_tombstone,
   skip_pending_range,

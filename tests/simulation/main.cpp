@@ -70,6 +70,7 @@ const std::map<std::string, planted_bug> bugs{
   {"limit-restores", planted_bug::limit_restores},
   {"reuse-stale-term", planted_bug::reuse_stale_term},
   {"ignore-fitness", planted_bug::ignore_fitness},
+  {"abort-parts-after-damage", planted_bug::abort_parts_after_damage},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 

@@ -100,8 +100,10 @@ struct operation_limits {
 /// Names, and the texts that they stand for.
 using source_list = std::vector<std::pair<std::string_view, std::string_view>>;
 
-/// Everything outside the rows that an operation depends on.
-struct execution_context {
+/// What a host knows about a partition without reading its rows. It does not
+/// say which slots the partition serves, because splits and merges store that
+/// in a row.
+struct host_context {
   uint64_t era = 0;
   /// Milliseconds since 1970. Keys expire by this time.
   uint64_t now_ms = 0;
@@ -134,35 +136,29 @@ struct execution_context {
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;
   bool hash_tags = false;
-  /// The slots that are served. An executor is given the partition's initial
-  /// range, which is empty if a split has added it, and applies the splits.
-  uint32_t first_slot = 0;
-  uint32_t end_slot = slot_count;
-  /// This many slots from `end_slot` on are being handed over in a split.
-  uint32_t frozen_slots = 0;
-  /// The partition holds the rows of a merge that is not published yet.
-  bool awaits_merge = false;
+  /// Before any split or merge. It is empty if a split has added the partition.
+  partition_bounds initial_range{0, slot_count};
   /// The next rows for the copy of a split are still being read from the disk.
   bool reads_ahead = false;
   /// The first slot of the initial partition that this one descends from.
   uint32_t root_slot = 0;
   split_settings split;
   /// Every member can read strings that are stored in pieces.
-  bool may_split_strings = false;
+  bool may_split_strings = true;
   /// Every member has `feature::packed_collections`.
-  bool may_pack_collections = false;
+  bool may_pack_collections = true;
   /// Every member has `feature::hash_field_expiry`.
-  bool may_expire_fields = false;
+  bool may_expire_fields = true;
   /// Only for the sweeper: `find` deletes this many expired fields of a hash.
   size_t fields_to_sweep = 0;
   /// Every member can read log entries that are pieces of an operation.
-  bool may_stage_entries = false;
+  bool may_stage_entries = true;
   /// Every member has `feature::checked_points`.
-  bool has_checked_points = false;
+  bool has_checked_points = true;
   /// Every member understands `operation_status::deferred`.
-  bool may_defer = false;
+  bool may_defer = true;
   /// Every member can decode a failure in place of a reply.
-  bool has_failure_codes = false;
+  bool has_failure_codes = true;
   /// The member that has sent the operation, and its boot generation.
   uint32_t sender = 0;
   uint64_t sender_boot = 0;
@@ -183,6 +179,26 @@ struct execution_context {
   uint32_t slot_for(std::string_view key) const {
     return split.is_ordered ? 0 : slot_of(key, hash_tags);
   }
+  /// What counts from this time does not end early.
+  uint64_t latest_ms() const {
+    return now_ms + clock_doubt_ms;
+  }
+};
+
+/// Everything outside the rows that an operation depends on. An executor takes
+/// only a `host_context`, and adds the range that its partition has stored.
+struct execution_context : host_context {
+  execution_context(const host_context& host, const partition_bounds& served)
+    : host_context(host), first_slot(served.first), end_slot(served.end) {}
+
+  /// The slots that are served.
+  uint32_t first_slot;
+  uint32_t end_slot;
+  /// This many slots from `end_slot` on are being handed over in a split.
+  uint32_t frozen_slots = 0;
+  /// The partition holds the rows of a merge that is not published yet.
+  bool awaits_merge = false;
+
   /// `slot` is that of the key.
   bool serves(uint32_t slot, std::string_view key) const {
     return split.is_ordered ? split.keys.has(key)
@@ -191,10 +207,6 @@ struct execution_context {
   /// The range may change with the next epoch.
   bool is_changing_range() const {
     return frozen_slots != 0 || awaits_merge;
-  }
-  /// What counts from this time does not end early.
-  uint64_t latest_ms() const {
-    return now_ms + clock_doubt_ms;
   }
 };
 

@@ -89,7 +89,7 @@ void owned_range::describe(execution_context& context) const {
 void owned_range::follow_splits(execution_context& context) {
   if (rows_.is_damaged())
     return;
-  partition_bounds initial{context.first_slot, context.end_slot};
+  const auto& initial = context.initial_range;
   auto wanted = context.split.may_split ? context.split.range : initial;
   if (!is_stored_)
     state_ = {initial.empty() ? range_phase::importing : range_phase::serving,

@@ -44,6 +44,9 @@ size_t range_trimmer::trim(const split_settings& settings, size_t budget) {
   for (const auto& foreign :
        {key_span{{}, kept.first},
         key_span{kept.end, row_key::place(slot_count, {})}}) {
+    // Forced recovery has left a prepared part here, which may yet commit.
+    if (rows_.notes().locks.find_lock(foreign.first, foreign.end, false))
+      return 0;
     auto from = std::max(cursor_, row_key::head_at(generation, foreign.first));
     auto to = row_key::head_at(generation, foreign.end);
     if (has_room && from < to)

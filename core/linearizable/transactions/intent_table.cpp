@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/transactions/intent_table.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/core/base/planted.hpp"
 #include "covey/core/linearizable/feed_operations.hpp"
 
 #include <algorithm>
@@ -28,7 +29,9 @@ void release_locks(key_locks& locks, const intent& x) {
 
 } // namespace
 
-intent_table::intent_table(leader_rows& rows, uint64_t now_ms) : rows_(rows) {
+intent_table::intent_table(leader_rows& rows, uint64_t now_ms,
+                           raft::planted_bug planted)
+  : rows_(rows), planted_(planted) {
   rows_.reader().scan(row_key::intents,
                       prefix_end(std::string{row_key::intents}),
                       [&](std::string_view, std::string_view value) {
@@ -162,15 +165,20 @@ void intent_table::expire(const execution_context& context, uint64_t now_ms) {
   const lock_timeouts timeouts{context.round_trip_ms};
   rows_.notes().locks.timeouts() = timeouts;
   std::vector<part_id> doomed;
-  for (const auto& [id, x] : all_) {
+  for (auto& [id, x] : all_) {
     const auto& own = x.stored.header.own;
+    x.reached_at.reset();
+    if (!context.serves(own.slot, own.key))
+      x.reached_at = {context.first_slot, context.split.keys.first};
     auto is_pending = id.index == 0 && !x.stored.is_committed();
     auto silent_ms = now_ms - x.renewed_ms;
     auto limit_ms = std::max(x.stored.patience_ms, timeouts.abort_ms());
     // A backup fails if it lacks a pin, so its lock need not wait for the home.
     if ((is_pending && silent_ms >= limit_ms)
         || (x.stored.snapshot != 0 && silent_ms >= 2 * limit_ms)
-        || !context.serves(own.slot, own.key))
+        || (x.reached_at
+            && is_planted(planted_,
+                          raft::planted_bug::abort_parts_after_damage)))
       doomed.push_back(id);
   }
   for (const auto& id : doomed)
@@ -183,12 +191,14 @@ std::vector<part_header> intent_table::overdue(uint64_t now_ms) const {
   for (const auto& [id, x] : all_) {
     if (!is_overdue(x, now_ms) || (id.index == 0 && !x.stored.is_committed()))
       continue;
+    auto header = x.stored.header;
+    header.own = x.reached_at.value_or(header.own);
     // A random sample, so that parts that cannot finish do not hide the others.
     if (++seen <= max_reported_parts)
-      result.push_back(x.stored.header);
+      result.push_back(std::move(header));
     else if (auto i = hash64({}, now_ms ^ id.attempt.low) % seen;
              i < max_reported_parts)
-      result[i] = x.stored.header;
+      result[i] = std::move(header);
   }
   return result;
 }

@@ -5,6 +5,7 @@
 #include "covey/core/linearizable/leader_rows.hpp"
 #include "covey/core/linearizable/transactions/intent.hpp"
 #include "covey/core/linearizable/transactions/lock_report.hpp"
+#include "covey/core/raft/group_state.hpp"
 
 namespace covey::core {
 
@@ -16,7 +17,8 @@ public:
   static constexpr size_t max_bytes = 64 << 20;
 
   /// `rows` outlives this object.
-  intent_table(leader_rows& rows, uint64_t now_ms);
+  intent_table(leader_rows& rows, uint64_t now_ms,
+               raft::planted_bug planted = raft::planted_bug::none);
 
   bool is_full() const {
     return all_.size() >= max_intents || bytes_ >= max_bytes;
@@ -39,8 +41,8 @@ public:
   lock_report report(uint64_t now_ms) const;
   /// A part is overdue once it is stuck, and then needs help to finish.
   bool has_overdue(uint64_t now_ms) const;
-  /// Aborts the homes and the locks of backups whose driver has fallen silent,
-  /// and the parts that forced recovery has left in another's range.
+  /// Aborts the undecided homes whose driver has fallen silent, and ends the
+  /// locks of such backups. Every other part waits for its home's decision.
   void expire(const execution_context& context, uint64_t now_ms);
   /// Some of the overdue parts that need another partition to finish.
   std::vector<part_header> overdue(uint64_t now_ms) const;
@@ -51,6 +53,9 @@ private:
     uint64_t holder = 0;
     uint64_t renewed_ms = 0;
     size_t bytes = 0;
+    /// Set if forced recovery has left the part's own address in the range of
+    /// another partition. Steps to this address reach the part.
+    std::optional<part_address> reached_at{};
   };
 
   void hold(intent x, size_t bytes, uint64_t now_ms);
@@ -58,6 +63,7 @@ private:
   void apply_effects(const intent& x, execution_context context);
 
   leader_rows& rows_;
+  raft::planted_bug planted_;
   /// Invariant: a part is added once and committed at most once, and holds its
   /// locks until it is committed or removed.
   std::map<part_id, entry> all_;

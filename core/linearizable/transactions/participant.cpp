@@ -55,7 +55,7 @@ participant::participant(leader_rows& rows, retry_memory& retries,
                          body_runner run_body, uint64_t term, uint64_t now_ms,
                          raft::planted_bug planted)
   : rows_(rows), retries_(retries), run_body_(std::move(run_body)), term_(term),
-    planted_(planted), intents_(rows, now_ms) {}
+    planted_(planted), intents_(rows, now_ms, planted) {}
 
 step_reply
 participant::evaluate(const transaction_step& x, operation& body,

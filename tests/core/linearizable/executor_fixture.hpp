@@ -136,7 +136,7 @@ struct executor_fixture {
 
   memory_rows stored;
   executor_options options;
-  execution_context context;
+  host_context context;
   std::optional<executor> leader;
   uint64_t now_us = 0;
   uint64_t us_per_look = 0;

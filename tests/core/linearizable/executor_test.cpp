@@ -427,7 +427,7 @@ CAF_TEST(pages return each key once even within a large slot) {
 }
 
 CAF_TEST(a key of another partition and a malformed operation are refused) {
-  context.end_slot = slot_of("k", false);
+  context.initial_range.end = slot_of("k", false);
   CAF_CHECK(call({"set", "k", "v"}).is_error());
   auto x = batch_of(transaction{});
   x.items[0].operation = std::string{"\x00\x01\x00\x01\x00\x00\x00", 7};

@@ -181,7 +181,7 @@ CAF_TEST(a key is located again after a flush or a scan) {
 
 CAF_TEST(the next operation checks the same key again) {
   call({"get", "key"});
-  context.end_slot = context.slot_for("key");
+  context.initial_range.end = context.slot_for("key");
   CAF_CHECK(call({"get", "key"}).is_error());
 }
 

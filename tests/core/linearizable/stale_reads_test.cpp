@@ -129,9 +129,9 @@ CAF_TEST(a stale read sees committed rows and hides expired keys) {
 CAF_TEST(a key outside the range is left to the leader) {
   auto slot = slot_of("key", false);
   context.split = {true, {0, slot}};
-  context.end_slot = slot;
+  context.initial_range.end = slot;
   CAF_CHECK(read("key", {}, slot).status == operation_status::deferred);
-  context.end_slot = context.split.range.end = slot_count;
+  context.initial_range.end = context.split.range.end = slot_count;
   CAF_CHECK(read("key", {}, slot).status == operation_status::ok);
 }
 

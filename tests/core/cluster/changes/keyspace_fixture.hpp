@@ -60,7 +60,7 @@ public:
         i->second.add_key_commands();
         context.hash_tags = true;
         context.era = added != nullptr ? added->era : ks().instance;
-        context.end_slot = added != nullptr ? 0 : slot_count;
+        context.initial_range.end = added != nullptr ? 0 : slot_count;
       }
       context.split = settings_of(ks(), id, now.id).split;
       context.feed = ks().feed;

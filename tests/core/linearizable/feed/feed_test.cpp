@@ -141,7 +141,7 @@ struct log_fixture {
 
   const feed_position source_end{9, 123};
   test::memory_rows stored;
-  execution_context context;
+  execution_context context{{}, {0, slot_count}};
   std::optional<leader_rows> rows;
 };
 

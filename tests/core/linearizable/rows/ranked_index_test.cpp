@@ -40,7 +40,7 @@ struct fixture {
   }
 
   test::memory_rows stored;
-  execution_context context;
+  execution_context context{{}, {0, slot_count}};
   leader_notes notes;
   operation_status status = operation_status::ok;
 };

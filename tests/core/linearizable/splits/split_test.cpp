@@ -68,7 +68,7 @@ struct fixture {
       side->context.hash_tags = true;
       side->elect();
     }
-    target.context.end_slot = 0;
+    target.context.initial_range.end = 0;
     target.context.era = 8;
     decide(begin_split{"default"});
     driver.emplace(keyspace_now());

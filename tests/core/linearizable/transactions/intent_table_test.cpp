@@ -19,7 +19,7 @@ struct one_intent {
     table.add({{id}, 0, {"k"}}, 0);
   }
   void commit() {
-    table.commit(id, {part_address{}}, execution_context{}, 0);
+    table.commit(id, {part_address{}}, {{}, {0, slot_count}}, 0);
   }
 
   part_id id{{1, 2}, 0};

@@ -181,8 +181,8 @@ CAF_TEST(the patterns of SORT are bounded) {
 
 CAF_TEST(a pattern of SORT cannot name a key in another partition) {
   context.hash_tags = true;
-  context.first_slot = slot_of("l", true);
-  context.end_slot = context.first_slot + 1;
+  context.initial_range.first = slot_of("l", true);
+  context.initial_range.end = context.initial_range.first + 1;
   fill(10);
   CAF_CHECK(fails_with({"sort", "l", "by", "w*"}, "different partitions"));
   CAF_CHECK(!call({"sort", "l", "by", "{l}w*"}).is_error());
