@@ -118,7 +118,7 @@ void warn_of_settings(const node_config& config, const core::epoch& epoch) {
 
 struct node::impl {
   explicit impl(const node_config& c)
-    : config(c),
+    : config(c), origin(c.node.data_directory),
       caf_settings(c.runtime.scheduler_threads, c.runtime.idle_poll_us) {
     config.runtime.workers = worker_count(c.runtime.workers, usable_cores());
     for (const auto* protocol : {"native", "redis", "memcached", "dynamodb"})
@@ -129,6 +129,7 @@ struct node::impl {
 
   /// With the actual numbers of workers and shards.
   node_config config;
+  origin_keeper origin;
   /// By protocol and worker.
   std::map<std::string, worker_latencies> latencies;
   std::shared_ptr<loop_monitor> loop;
@@ -322,7 +323,9 @@ void node::impl::start_actors(node_events events,
     = [this](const core::uuid& peer, uint64_t run, uint64_t written) {
         keep(met_written(peer, run, written));
       };
-  watch_disk(*context, config.node.data_directory, std::move(events.disk_lost));
+  watch_disk(*context, config.node.data_directory, origin,
+             std::move(events.disk_lost));
+  await_confirmation(*context, origin);
   context->hooks.on_removed = [this, tell = std::move(events.removed)] {
     if (is_replaced(context->newest_view()->epoch(), context->me()))
       context->hooks.on_disk_lost(
@@ -348,7 +351,9 @@ void node::impl::start_actors(node_events events,
   options.flusher.engine = &directory->engine();
   options.flusher.flushed = [this](const std::vector<uint64_t>& sequences) {
     directory->note_flushed(sequences, steady_ms());
-    context->disk.written = directory->flushed_commits();
+    // A higher count could replace a member's evidence that the copy is old.
+    if (!context->disk.doubt.is_unconfirmed_copy())
+      context->disk.written = directory->flushed_commits();
   };
   options.connector
     = [this](uint32_t worker, std::optional<uint32_t> remote_worker) {
@@ -453,9 +458,11 @@ node::start(const node_config& config, node_events events,
     return nullptr;
   auto options = directory_options_of(x->config);
   options.engine.failures = failures;
+  options.now_s = x->origin.time_for_run(options.now_s);
   x->directory = storage::data_directory::open(options, error);
   if (!x->directory)
     return nullptr;
+  x->origin.start(x->directory->run(), x->directory->flushed_commits());
   auto stored
     = load_version(config.node.data_directory, x->directory->previous_run(),
                    x->directory->run(), error);
@@ -580,6 +587,7 @@ void node::stop() {
       "node: some rows of linearizable keyspaces are only in their Raft logs; "
       "nothing is lost, but before a rollback to 0.3.0, start this version "
       "and stop it again without load");
+  x.origin.stop();
   x.directory->close();
 }
 

@@ -89,9 +89,13 @@ std::optional<std::string> read_file(const std::string& path, failure& error) {
   return result;
 }
 
+std::string replacement_of(const std::string& path) {
+  return path + ".new";
+}
+
 bool replace_file(const std::string& path, std::string_view content,
                   failure& error) {
-  auto temporary = path + ".new";
+  auto temporary = replacement_of(path);
   int file
     = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   bool ok = file >= 0 && write_at(file, content, 0) && ::fsync(file) == 0;

@@ -29,6 +29,10 @@ bool file_exists(const std::string& path);
 /// The content of a small file. Nothing, and no `error`, if there is none.
 std::optional<std::string> read_file(const std::string& path, failure& error);
 
+/// The file that `replace_file` fills and then renames to `path`. If that file
+/// exists already, it keeps its inode.
+std::string replacement_of(const std::string& path);
+
 /// Writes a file so that after a crash it holds either all of `content` or what
 /// it held before, and so that it is on disk when the call returns.
 bool replace_file(const std::string& path, std::string_view content,

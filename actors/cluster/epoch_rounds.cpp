@@ -163,6 +163,11 @@ void epoch_rounds::learn_chosen() {
 }
 
 bool epoch_rounds::review_vote() {
+  // If the members confirm the copy, it has forgotten no vote.
+  if (cx_.node->disk.doubt.is_unconfirmed_copy()) {
+    trusted_since_ms_ = cx_.now_ms();
+    return false;
+  }
   auto save = [this] {
     publish_vote();
     store_.save(epoch_store::vote_name, acceptor_.state());

@@ -1,6 +1,7 @@
 #include "covey/actors/cluster/gossiper.hpp"
 
 #include "covey/actors/node/clock_ms.hpp"
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/core/leaderless/records/context_token.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/gossip.hpp"
@@ -182,6 +183,7 @@ void gossiper_state::disconnected(core::member_index m) {
 
 void gossiper_state::tick() {
   watch_clocks();
+  review_copy(*node);
   node->disk.catching_up = owed->catching_up(now_ms());
   std::vector<core::member_index> reachable;
   for (size_t i = 0; i < links.size(); ++i)

@@ -55,6 +55,11 @@ uint32_t version_to_check(const link_context& cx, const Message& in) {
            : in.newest_version();
 }
 
+core::epoch_id newest_epoch_of(const std::string& history) {
+  auto epochs = history_of(history).epochs;
+  return epochs.empty() ? core::epoch_id{} : epochs.back().id;
+}
+
 } // namespace
 
 wire::PeerHello peer_handshake::hello(uint64_t session) const {
@@ -173,8 +178,10 @@ bool peer_handshake::detect_data_loss(const Message& in) const {
           + std::to_string(in.known_written())
           + " writes on disk, but the data directory had only "
           + std::to_string(node.written_before) + " at start-up";
-  if (why.empty())
+  if (why.empty()) {
+    node.disk.doubt.confirm_copy(cx_.peer().id, newest_epoch_of(in.history()));
     return false;
+  }
   node.log->error(
     "peer-link: {}: the data directory is empty or an old copy; this node is "
     "switching to new writer IDs (incarnations) and will not serve reads until "

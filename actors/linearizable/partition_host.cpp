@@ -75,6 +75,9 @@ bool partition_host_state::awaits_greetings() const {
 }
 
 void partition_host_state::supervise_replicas() {
+  // No replica has started yet. A copy that is confirmed keeps its voter ID.
+  if (node_->disk.doubt.is_unconfirmed_copy())
+    return;
   const auto& me = view_->at(node_->self);
   auto& permit = node_->cluster.partition_hosts.permit;
   auto doubts = node_->disk.doubt.times_raised();

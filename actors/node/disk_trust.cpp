@@ -19,6 +19,28 @@ void doubt_disk(const node_context& node,
     hooks.on_disk_lost(why);
 }
 
+void review_copy(const node_context& node) {
+  if (!node.disk.doubt.is_unconfirmed_copy())
+    return;
+  auto is_connected = [&node](core::member_index m) {
+    return node.cluster.peers[m].up.load();
+  };
+  node.disk.doubt.review_copy(node.newest_view()->epoch(), is_connected,
+                              node.wall_us() / 1000,
+                              node.hooks.on_copy_confirmed);
+}
+
+std::string why_copy_waits(const node_context& node) {
+  auto view = node.newest_view();
+  std::string names;
+  for (auto m : node.disk.doubt.awaited_members(view->epoch()))
+    names += (names.empty() ? "" : ", ") + view->at(m).name;
+  std::string result
+    = "the data directory is a copy, so the node serves no reads and does not "
+      "vote until all other members confirm that the copy is current";
+  return names.empty() ? result : result + "; waiting for " + names;
+}
+
 bool disk_allows(const disk_signals& disk, const replica_op& op,
                  planted_bug planted) {
   if (!disk.doubt.is_raised())

@@ -22,6 +22,13 @@ void doubt_disk(const node_context& node,
                 std::optional<core::member_index> witness,
                 const std::string& why);
 
+/// Trusts an unconfirmed copy of the data directory if the members have
+/// confirmed it, and tells the runtime. Call it periodically.
+void review_copy(const node_context& node);
+
+/// Tells operators what an unconfirmed copy waits for.
+std::string why_copy_waits(const node_context& node);
+
 /// Whether the state of the disk lets the replica execute `op`. A disk in doubt
 /// only stores what others send: it serves no reads, takes no part in rounds,
 /// and derives no new version or hint from its contents.

@@ -3,6 +3,7 @@
 #include "covey/core/base/check.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 
@@ -28,7 +29,7 @@ bool doubt_state::is_confirmed(const core::epoch& current,
 
 void doubt_state::resume(uint64_t now_us) {
   auto witnesses = witnesses_.lock();
-  lost_ = true;
+  trust_ = trust::needs_repair;
   since_us_ = std::max(now_us, earliest_doubt_us);
   check_invariants(*witnesses);
 }
@@ -40,7 +41,8 @@ bool doubt_state::raise(std::optional<core::member_index> witness,
   auto is_new_witness = witness && !witnesses->test(*witness);
   if (witness)
     witnesses->set(*witness);
-  if (!lost_.exchange(true)) {
+  if (trust_.exchange(trust::needs_repair) != trust::needs_repair) {
+    copy_.reset();
     ++doubts_;
     since_us_ = std::max(now_us, earliest_doubt_us);
     if (record)
@@ -54,15 +56,51 @@ void doubt_state::resolve(const recorder& record) {
   auto witnesses = witnesses_.lock();
   witnesses->reset();
   since_us_ = 0;
-  lost_ = false;
+  trust_ = trust::trusted;
   check_invariants(*witnesses);
   if (record)
     record();
 }
 
+void doubt_state::suspect_copy(core::copy_check check) {
+  auto witnesses = witnesses_.lock();
+  copy_ = std::move(check);
+  trust_ = trust::unconfirmed_copy;
+  check_invariants(*witnesses);
+}
+
+void doubt_state::confirm_copy(const core::uuid& member,
+                               const core::epoch_id& its_epoch) {
+  auto lock = witnesses_.lock();
+  if (copy_)
+    copy_->confirm(member, its_epoch);
+}
+
+std::vector<core::member_index>
+doubt_state::awaited_members(const core::epoch& current) const {
+  auto lock = witnesses_.lock();
+  return copy_ ? copy_->awaited(current) : std::vector<core::member_index>{};
+}
+
+void doubt_state::review_copy(
+  const core::epoch& current,
+  const std::function<bool(core::member_index)>& is_connected, uint64_t now_ms,
+  const recorder& record) {
+  auto witnesses = witnesses_.lock();
+  if (!copy_ || !copy_->is_complete(current, is_connected, now_ms))
+    return;
+  if (record)
+    record();
+  copy_.reset();
+  trust_ = trust::trusted;
+  check_invariants(*witnesses);
+}
+
 void doubt_state::check_invariants(const witness_set& witnesses) const {
-  COVEY_CHECK(lost_ == (since_us_ != 0));
-  COVEY_CHECK(lost_ || witnesses.none());
+  auto needs_repair = trust_ == trust::needs_repair;
+  COVEY_CHECK(needs_repair == (since_us_ != 0));
+  COVEY_CHECK(needs_repair || witnesses.none());
+  COVEY_CHECK(is_unconfirmed_copy() == copy_.has_value());
 }
 
 } // namespace covey

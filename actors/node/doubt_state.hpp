@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/guarded.hpp"
+#include "covey/core/cluster/gossip/copy_check.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 
 #include <atomic>
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
 namespace covey {
 
@@ -18,12 +20,18 @@ namespace covey {
 /// `disk_trust.hpp` says what the node may do in between. A *witness* is a
 /// member that has seen a later state of this node than the disk holds.
 ///
-/// Any thread may call any method. The transitions (`resume`, `raise` and
-/// `resolve`) and the methods that use the witnesses take a lock. The other
-/// readers do not, so two reads can fall on different sides of a transition.
-/// Each transition checks these invariants:
+/// A copy of a data directory starts in a doubt without evidence, as an
+/// *unconfirmed copy*. It has the same restrictions, but is not repaired and
+/// keeps its voter ID and its votes. Either the members confirm the copy, which
+/// is then trusted, or evidence raises an ordinary doubt.
 ///
-/// 1. A disk has a start time of its doubt exactly if it is in doubt. Without
+/// Any thread may call any method. The transitions (`resume`, `suspect_copy`,
+/// `review_copy`, `raise` and `resolve`) and the methods that use the witnesses
+/// or the confirmations take a lock. The other readers do not, so two reads can
+/// fall on different sides of a transition. Each transition checks these
+/// invariants:
+///
+/// 1. A disk has a start time of its doubt exactly if it needs repair. Without
 ///    that time, repair would never resolve the doubt.
 /// 2. A trusted disk has no witnesses. They would otherwise count towards the
 ///    majority that confirms a later doubt.
@@ -33,17 +41,22 @@ public:
   /// transitions are recorded in order, and must not take that lock again.
   using recorder = std::function<void()>;
 
-  /// Whether the disk is in doubt.
+  /// Whether the disk is in doubt, also as an unconfirmed copy.
   bool is_raised() const {
-    return lost_;
+    return trust_ != trust::trusted;
   }
-  /// How often `raise` has put a trusted disk in doubt in this process. A
+  /// Once false, this stays false in this process. A caller that also needs
+  /// `is_raised` must read this first.
+  bool is_unconfirmed_copy() const {
+    return trust_ == trust::unconfirmed_copy;
+  }
+  /// How often `raise` has made the disk need repair in this process. A
   /// caller that also needs `is_raised` must read this count first.
   uint64_t times_raised() const {
     return doubts_;
   }
   /// When the present doubt began, in microseconds of `node_context::wall_us`.
-  /// 0 while the disk is trusted.
+  /// 0 while the disk needs no repair.
   uint64_t since_us() const {
     return since_us_;
   }
@@ -62,12 +75,27 @@ public:
   /// `times_raised`. The runtime calls this before the actors start.
   void resume(uint64_t now_us);
   /// Adds `witness`, if there is one, and returns whether that witness is new.
-  /// If the disk was trusted, puts the disk in doubt and then calls `record`.
+  /// Unless the disk needs repair already, puts the disk in doubt and then
+  /// calls `record`.
   bool raise(std::optional<core::member_index> witness, uint64_t now_us,
              const recorder& record = {});
   /// Trusts the disk again, and then calls `record`. The disk must hold all
   /// that the other replicas held at `since_us`.
   void resolve(const recorder& record = {});
+
+  /// Makes a trusted disk an unconfirmed copy. The runtime calls this before
+  /// the actors start.
+  void suspect_copy(core::copy_check check);
+  /// As `core::copy_check::confirm`. Only an unconfirmed copy takes note.
+  void confirm_copy(const core::uuid& member, const core::epoch_id& its_epoch);
+  /// As `core::copy_check::awaited`. Empty unless this is an unconfirmed copy.
+  std::vector<core::member_index>
+  awaited_members(const core::epoch& current) const;
+  /// If the check of an unconfirmed copy is complete, calls `record` and then
+  /// trusts the disk.
+  void review_copy(const core::epoch& current,
+                   const std::function<bool(core::member_index)>& is_connected,
+                   uint64_t now_ms, const recorder& record);
 
   /// Must precede `raise` if the evidence comes from a member of a later epoch,
   /// because repair has to include that member.
@@ -80,6 +108,8 @@ public:
   }
 
 private:
+  enum class trust : uint8_t { trusted, unconfirmed_copy, needs_repair };
+
   /// By member.
   using witness_set = std::bitset<core::max_members>;
 
@@ -87,9 +117,9 @@ private:
 
   /// Written by: the transitions. Peer links, the supervisor and the epoch
   /// keeper raise a doubt, and anti-entropy repair resolves it.
-  /// `lost_` is set before `doubts_` rises. A partition host that saw the new
+  /// `trust_` is set before `doubts_` rises. A partition host that saw the new
   /// count with a trusted disk could keep a voter ID that it must replace.
-  std::atomic<bool> lost_{false};
+  std::atomic<trust> trust_{trust::trusted};
   std::atomic<uint64_t> doubts_{0};
   std::atomic<uint64_t> since_us_{0};
   /// Written by: the supervisor, before it raises the doubt. Repair reads
@@ -98,6 +128,9 @@ private:
   /// Each transition holds the lock of this field from its start to its end.
   /// Written by: the transitions, and the supervisor with `forget_witness`.
   mutable guarded<witness_set> witnesses_;
+  /// Present exactly for an unconfirmed copy. Guarded by the lock above.
+  /// Written by: the transitions, and peer links with `confirm_copy`.
+  std::optional<core::copy_check> copy_;
 };
 
 } // namespace covey

@@ -20,6 +20,8 @@ struct node_hooks {
   std::function<void(const std::string& why)> on_disk_lost;
   /// The lost data has been repaired.
   std::function<void()> on_disk_whole;
+  /// The members have confirmed that a copied data directory is current.
+  std::function<void()> on_copy_confirmed;
   /// A peer has a newer boot generation.
   std::function<void(const core::uuid& peer, uint64_t run)> on_run_met;
   /// A peer reports a different epoch format.

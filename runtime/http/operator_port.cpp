@@ -1,5 +1,6 @@
 #include "covey/runtime/http/operator_port.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/ports/availability.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/runtime/http/console_files.hpp"
@@ -120,6 +121,8 @@ std::string operator_port::why_not_ready() {
     return "the node is shutting down";
   if (!node_)
     return why_waiting_;
+  if (node_->disk.doubt.is_unconfirmed_copy())
+    return why_copy_waits(*node_);
   if (node_->disk.doubt.is_raised())
     return "the node is missing data and refuses reads until it is repaired";
   if (node_->worker.total(&node_counters::disk_failing) != 0

@@ -18,7 +18,7 @@ DOUBT_SOURCE = DOUBT_HEADER.with_suffix(".cpp")
 # An atomic or a container of atomics, but not a reference to one.
 ATOMIC_FIELD = re.compile(r"\bstd::atomic(<.*>|_flag|_bool)(\s+\w+\s*[;{=\[]|(\s+\w+)?$)")
 WRITER = re.compile(r"Written by: \S")
-LOST_ASSIGNMENT = re.compile(r"\b(lost_|disk\.lost)\s*(=(?!=)|\.(store|exchange|compare_exchange))")
+LOST_ASSIGNMENT = re.compile(r"\btrust_\s*(=(?!=)|\.(store|exchange|compare_exchange))")
 
 
 def atomics_without_writer(text: str) -> Iterator[int]:
@@ -49,9 +49,9 @@ def problems() -> Iterator[tuple[Path, int, str]]:
     for path in sorted([*ROOT.glob("actors/**/*.?pp"), *ROOT.glob("runtime/**/*.?pp")]):
         if path != DOUBT_SOURCE:
             for number in lost_assignments(path.read_text()):
-                yield path, number, f"only {DOUBT_SOURCE.name} may assign the disk's `lost_` flag"
+                yield path, number, f"only {DOUBT_SOURCE.name} may assign the disk's `trust_` flag"
     if not lost_assignments(DOUBT_SOURCE.read_text()):
-        yield DOUBT_SOURCE, 1, "`lost_` is not assigned here; if it was renamed, update this check"
+        yield DOUBT_SOURCE, 1, "`trust_` is not assigned here; if it was renamed, update this check"
 
 
 def main() -> int:
