@@ -20,11 +20,11 @@ from tests.harness.programs import COVEYD, ROOT, run_program
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
-RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068", "8519a4f5"]
+RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068", "8519a4f5", "aa2b48a5"]
 # Later releases compile many sources at once, but only in a release build. That saves more time
 # than optimizing costs.
 WITH_SMALL_UNITS = RELEASES[:4]
-LAST_VERSION = "0.5.0"
+LAST_VERSION = "0.6.0"
 PROGRAMS = "coveyd", "covey"
 
 
@@ -38,7 +38,7 @@ def selected() -> list[str]:
 
 
 def current_version() -> str:
-    """The version of the programs under test, such as "0.6.0"."""
+    """The version of the programs under test, such as "0.7.0"."""
     return str(run_program([COVEYD, "--version"]).out.decode().split()[1])
 
 

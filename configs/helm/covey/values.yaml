@@ -218,7 +218,7 @@ rollout:
   stopWaitSeconds: 300
 
 upgrade:
-  # A version of covey, such as "0.6.0". `helm upgrade` then runs `covey upgrade finish --to VERSION`,
+  # A version of covey, such as "0.7.0". `helm upgrade` then runs `covey upgrade finish --to VERSION`,
   # after which the nodes cannot be rolled back to an earlier version. The value can stay in place,
   # because it never finishes the upgrade to a later version. Empty finishes nothing.
   finish: ""

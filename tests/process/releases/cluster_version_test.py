@@ -3,16 +3,23 @@
 import json
 import urllib.request
 
-from tests.harness import skips
+from tests.harness import releases, skips
 from tests.harness.cluster import Cluster, ProcessTest
 from tests.harness.node import PORT_POOL
 from tests.harness.programs import wait_until
 
-OLD, NEW = "0.5.0", "0.6.0"
+OLD, NEW = releases.LAST_VERSION, releases.current_version()
+OLD_LEVEL = 17
 
 
-def member_formats(cluster):
-    return {(node.data / "MEMBER").read_bytes()[:8] for node in cluster}
+def stored_levels(cluster):
+    """The cluster version in each file MEMBER, or 0 if the file has none."""
+    files = [(node.data / "MEMBER").read_bytes() for node in cluster]
+    return {int.from_bytes(x[8:12], "big") if x[:8] == b"coveymb2" else 0 for x in files}
+
+
+def is_finished_on_disk(cluster):
+    return min(stored_levels(cluster)) > OLD_LEVEL
 
 
 def console_actions(node):
@@ -31,12 +38,14 @@ class ClusterVersionTest(ProcessTest):
         return cluster
 
     def upgraded_cluster(self):
-        """An outdated file NEW tells n1 that the last release has used its data directory."""
+        """An outdated file NEW tells n1 that an older release has used its data directory."""
         cluster = self.first_of_three()
         cluster["n1"].terminate()
         (cluster["n1"].data / "NEW").write_text("1")
         cluster.start()
+        self.finish(cluster, "--to", OLD, "--wait-s", 50)
         self.await_version(cluster, OLD)
+        wait_until(lambda: stored_levels(cluster) == {OLD_LEVEL}, 60, "the version is stored")
         return cluster
 
     def await_version(self, cluster, version):
@@ -62,7 +71,7 @@ class ClusterVersionTest(ProcessTest):
         cluster["n1"].kill()
         cluster.start()
         self.await_version(cluster, NEW)
-        self.assertEqual(member_formats(cluster), {b"coveymb2"})
+        self.assertTrue(is_finished_on_disk(cluster))
         self.assertNotIn(b"upgrade", self.done(cluster.covey("status")))
         self.assertEqual(self.finish(cluster)["irreversible"], [])
         self.assertEqual(cluster.status("n1")["epoch_number"], 1)
@@ -81,11 +90,11 @@ class ClusterVersionTest(ProcessTest):
         self.assertIn("no such release", cluster.covey("upgrade", "finish", "--to", "9.9.0").err)
         self.assertEqual(cluster.covey("upgrade", "finish", "--to", "0.6.").code, 2)
         self.await_version(cluster, OLD)
-        self.assertEqual(member_formats(cluster), {b"coveymb1"})
+        self.assertEqual(stored_levels(cluster), {OLD_LEVEL})
 
         self.assertEqual(self.finish(cluster, "--to", NEW)["irreversible"], planned)
         self.await_version(cluster, NEW)
-        wait_until(lambda: member_formats(cluster) == {b"coveymb2"}, 60, "the version is stored")
+        wait_until(lambda: is_finished_on_disk(cluster), 60, "the version is stored")
         wait_until(lambda: "upgrade" not in console_actions(cluster["n1"]), 60, "no finding")
         self.restart_only_first(cluster)
         self.await_version(cluster, NEW)

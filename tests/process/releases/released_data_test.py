@@ -98,13 +98,32 @@ class ReleasedDataTest(ReleaseCase):
     def probe_archive(self) -> str:
         key = "--encryption-key-file", str(self.home / "archive.key")
         moment = "--at", (self.home / "archive.time").read_text().strip()
-        self.covey("jobs", "restore", str(self.home / "archive"), *key, *moment, "--as", "point")
-        return self.covey("point", "get", "archived").decode()
+        target = "--as", "archive-restored"
+        self.covey("jobs", "restore", str(self.home / "archive"), *key, *moment, *target)
+        return self.covey("archive-restored", "get", "archived").decode()
+
+    def probe_versioned_formats(self) -> Iterator[str]:
+        """What only a finished 0.6.0 writes, in the store and in the restored archive."""
+        yield self.covey("archive-restored", "map", "get", "manyfields", "f7").decode()
+        queue, expiry = ["llen queue", "lindex queue -1"], "hexpiretime manyfields fields 1 f300"
+        commands = [
+            *("select 1", "hexpiretime fields fields 2 a b", expiry, "hlen manyfields"),
+            *("fcall twice 0 21", f"get {'k' * 5000}", *queue),
+            *("select 9", *queue, expiry, "fcall twice 0 4"),
+        ]
+        yield from redis_cli(stdin="\n".join([*commands, ""]).encode()).decode().splitlines()
+        for words in map(str.split, self.covey("default", "settings").decode().splitlines()):
+            if words[:1] == ["redis.idle-s"]:
+                yield f"{words[0]} {words[2]} {words[-1]}"
+        for password in "first-password", "second-password":
+            yield from (x[:9] for x in redis_cli("auth", "rotated", password).decode().splitlines())
 
     def check_probes(self) -> None:
         found = [*self.probe_partitions(), *self.probe_ports(), *self.probe_users()]
         if (self.home / "archive").exists():
             found += [self.digest("evicting"), *self.probe_options(), self.probe_archive()]
+        if "archive-restored" in (self.home / "n1.conf").read_text():
+            found += self.probe_versioned_formats()
         self.assertEqual(found, (self.store / "probe.expected").read_text().splitlines())
 
     def test_a_store_of_the_release_reads_the_same(self) -> None:

@@ -21,7 +21,7 @@ class ReleasedHeadersTest(unittest.TestCase):
     def test_the_table_is_frozen(self) -> None:
         paths = released_paths()
         digest = hashlib.sha256(" ".join(paths).encode()).hexdigest()[:16]
-        self.assertEqual((len(paths), digest), (1460, "3fce8f08689b5452"))
+        self.assertEqual((len(paths), digest), (1515, "8d6752df773a1e37"))
 
     def test_every_path_compiles(self) -> None:
         with tempfile.TemporaryDirectory(prefix="covey-headers-") as folder:

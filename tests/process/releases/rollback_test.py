@@ -207,6 +207,8 @@ class RollbackTest(VersionCase):
         self.check_old_client_restores(upgraded_time, contents)
 
         self.upgrade_all()
+        # The old release has not updated ORIGIN, which must not make a directory look copied.
+        self.assertEqual([x.name for x in self.cluster if "is a copy" in x.log_text()], [])
         self.covey(BIN, "upgrade", "finish", *WAIT)
         self.wait_until_finished()
         self.check_old_nodes_are_refused()
@@ -251,7 +253,6 @@ class RollbackTest(VersionCase):
             self.replace_single(cluster, BIN)
         archiver, follower = start_services(BIN)
         change_and_follow()
-        self.assertFalse((self.archive / "points/progress").exists())
         for cluster in primary, standby:
             self.done(cluster.covey("upgrade", "finish", *WAIT))
             change_and_follow()
@@ -336,11 +337,7 @@ class RedisFormatsTest(VersionCase):
         self.assertEqual(replies, [":1", ":0", "+OK", "+QUEUED", "+QUEUED", [":1", ":2"], ":3"])
         self.assertEqual(connection.run(["HMGET", key, "a", "b"]), [b"3", b"1"])
 
-    def test_blocks_scripts_and_small_hashes_keep_the_old_formats_until_the_finish(self) -> None:
-        def is_packed(key: str) -> bool:
-            """After the first page, only a packed hash ignores COUNT."""
-            return bool(new.run(["HSCAN", key, 1, "COUNT", 1])[0] == b"0")
-
+    def test_blocks_scripts_and_small_hashes_work_with_either_release_as_leader(self) -> None:
         self.found(self.old, self.old, keyspaces={"default": {"policy": "linearizable"}})
         keys: list[str] = []
         # The leader is old in one of the two arrangements.
@@ -351,16 +348,6 @@ class RedisFormatsTest(VersionCase):
         old, _ = self.start_redis(self.old, self.old)
         for key in keys:
             self.assertEqual(sorted(old.run(["HGETALL", key])), [b"1", b"3", b"a", b"b"])
-
-        new, _ = self.start_redis(BIN, BIN)
-        self.covey(BIN, "upgrade", "finish", *WAIT)
-        self.wait_until_finished()
-        self.check_pipeline(new, "finished")
-        for key in keys:
-            self.assertFalse(is_packed(key))
-            self.assertEqual(new.run(["HSET", key, "c", 2]), ":1")
-            self.assertTrue(is_packed(key))
-            self.assertEqual(new.run(["HGETALL", key]), [b"a", b"3", b"b", b"1", b"c", b"2"])
 
 
 class FoundingTest(VersionCase):

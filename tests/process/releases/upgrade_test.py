@@ -146,16 +146,6 @@ class UpgradeTest(ReleaseCase):
         value = wait_until(lambda: reader.add(0), START_SECONDS, "the counter is read")
         self.assertTrue(least <= value <= most, f"{reader.keyspace}: {least} <= {value} <= {most}")
 
-    def check_top(self, is_mixed: bool) -> None:
-        """Asks n3, which is the last node to be upgraded."""
-
-        def names_older_members() -> bool:
-            outcome = run_program([NEW / "covey", "--node", NODES[2], "top", "--json"])
-            older = json.loads(outcome.out)["older_members"] if outcome.code == 0 else None
-            return older is not None and ("n3" in older) == is_mixed
-
-        wait_until(names_older_members, START_SECONDS, "covey top names the older members")
-
     def test_nodes_are_upgraded_and_rolled_back_under_load(self) -> None:
         try:
             releases.install(self.release, self.old)
@@ -194,7 +184,6 @@ class UpgradeTest(ReleaseCase):
             self.start(number, programs)
             self.wait_until_whole()
             wait_for_progress(threads)
-            self.check_top(is_mixed=number < 3)
         # The policies of released versions do not wait for `covey upgrade finish`.
         for policy, addition in zip(new_policies, additions):
             wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
