@@ -168,7 +168,9 @@ class DamagedTransfersTest(TransactionCase):
             self.flip_bit(bank.keyspace, name)
             self.assertEqual(self.read(bank, name), photo(name))
         # Another node may have become the leader, and served the reads.
-        wait_until(lambda: self.repairs() > before or self.compact(), WAIT_SECONDS, "a repair")
+        if self.repairs() == before:
+            self.compact()
+        wait_until(lambda: self.repairs() > before, WAIT_SECONDS, "the damage is repaired")
 
     def test_redis_and_dynamodb_transfers_keep_their_total(self) -> None:
         banks: list[Any] = [RedisBank(self), DynamoDBBank(self)]
