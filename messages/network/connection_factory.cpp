@@ -33,10 +33,11 @@ connection_factory::identifier identifier_of(default_multiplexer& loop,
     };
   return [self = loop.system().node(), callers = config.callers,
           tell = config.tls ? config.identified : nullptr,
-          timeout = config.login_timeout,
+          timeout = config.login_timeout, budget = config.large_messages,
           warn](connection& x, const core::transport_identity& peer) {
     if (callers)
-      x.guard_with({callers, self, {{}, peer, {}, {}}, warn, false, timeout});
+      x.guard_with(
+        {callers, self, {{}, peer, {}, {}}, warn, false, timeout, budget});
     if (tell)
       tell(x.hdl(), peer);
   };

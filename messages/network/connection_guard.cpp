@@ -66,6 +66,16 @@ bool connection_guard::has_missed_login() {
          && std::chrono::steady_clock::now() - opened_ >= *setup_.login_timeout;
 }
 
+bool connection_guard::reserve_payload() {
+  const auto& budget = setup_.large_messages;
+  if (header_.payload_len <= max_small_payload || leads_to_node_ || !budget)
+    return true;
+  if (budget->held() + header_.payload_len > budget->limit())
+    return false;
+  payload_charge_ = {budget, header_.payload_len};
+  return true;
+}
+
 connection_guard::verdict connection_guard::refuse(verdict result,
                                                    const char* why) {
   core::credentials who{setup_.peer.transport, {}};
@@ -97,10 +107,16 @@ connection_guard::verdict connection_guard::on_header(std::string_view bytes) {
   if (header_.payload_len > max_anonymous_payload && is_restricted()
       && is_logged_out())
     return refuse(verdict::close, "it sent a large message before a login");
+  if (!reserve_payload())
+    return refuse(verdict::close,
+                  "clients are sending too many large messages at once; send "
+                  "fewer, or raise limits.answers-mb");
   return verdict::await_payload;
 }
 
 connection_guard::verdict connection_guard::on_payload(std::string_view bytes) {
+  if (payload_charge_.bytes() != 0)
+    payload_charge_ = {};
   if (header_.operation == message_type::client_handshake
       || (setup_.is_outgoing
           && header_.operation == message_type::server_handshake))

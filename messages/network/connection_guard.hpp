@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/flow/answer_budget.hpp"
 #include "covey/messages/caller_directory.hpp"
 
 #include <caf/io/basp/header.hpp>
@@ -25,6 +26,8 @@ class connection_guard {
 public:
   /// For a client without a certificate, until it has logged in.
   static constexpr uint32_t max_anonymous_payload = 4 << 10;
+  /// A message up to this size needs no room in `setup::large_messages`.
+  static constexpr uint32_t max_small_payload = 64 << 10;
 
   struct setup {
     std::shared_ptr<caller_directory> directory;
@@ -40,6 +43,10 @@ public:
     /// A restricted connection without a user is closed at its first message
     /// after this time. CAF closes a connection that sends none.
     std::optional<std::chrono::seconds> login_timeout{};
+    /// Shared by the node's connections. Counts the announced size of each
+    /// message that a client is still sending; a connection whose message does
+    /// not fit is closed. Null: no limit.
+    std::shared_ptr<core::answer_budget> large_messages{};
   };
 
   explicit connection_guard(setup x) : setup_(std::move(x)) {}
@@ -74,6 +81,8 @@ private:
   bool is_logged_out() const;
   /// Ends the timeout once the connection has a user, or needs none.
   bool has_missed_login();
+  /// Charges the payload that is about to arrive. False if there is no room.
+  bool reserve_payload();
   verdict on_handshake(std::string_view payload);
   verdict on_notice(std::string_view payload);
   verdict on_message(std::string_view payload);
@@ -86,6 +95,7 @@ private:
   /// In the directory; 0 before the handshake.
   uint64_t number_ = 0;
   bool leads_to_node_ = false;
+  core::answer_charge payload_charge_;
 };
 
 } // namespace covey::network

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/flow/answer_budget.hpp"
 #include "covey/messages/caller_directory.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
@@ -77,6 +78,8 @@ struct middleman_config {
   std::function<void(int socket)> hand_off;
   /// The handshakes in progress on one event loop.
   size_t handshake_limit = max_handshakes;
+  /// For the guards of accepted connections.
+  std::shared_ptr<core::answer_budget> large_messages;
 };
 
 /// Takes CAF's connect and publish messages. It blocks while it connects, in a

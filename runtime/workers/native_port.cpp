@@ -24,6 +24,8 @@ constexpr char lane_mark = 'L';
 /// Every client speaks first, so only a silent connection waits this long.
 constexpr std::chrono::milliseconds preface_timeout{200};
 constexpr size_t min_handshakes_per_worker = 32;
+/// Twice the largest request.
+constexpr uint64_t min_large_message_bytes = 64 << 20;
 
 /// Consumes the preface of a lane, if one has arrived.
 std::optional<uint32_t> read_lane_preface(int socket, size_t workers) {
@@ -53,6 +55,9 @@ public:
       interface_(supervisor.home_system().message_types(supervisor)) {
     config.handshake_limit = std::max(config.handshake_limit / brokers_.size(),
                                       min_handshakes_per_worker);
+    // All clients together may be sending as much as one may leave unread.
+    config.large_messages = std::make_shared<core::answer_budget>(
+      std::max(config.max_unsent_bytes, min_large_message_bytes));
     for (const auto& place : brokers_)
       factories_.push_back(
         std::make_shared<network::connection_factory>(*place.loop, config));

@@ -40,7 +40,8 @@ struct fixture {
                                        {{}, {what, "name"}, "10.0.0.1", [] {}},
                                        {},
                                        false,
-                                       login_timeout});
+                                       login_timeout,
+                                       large_messages});
   }
 
   verdict send(message_type type, const std::string& payload,
@@ -62,6 +63,8 @@ struct fixture {
   std::shared_ptr<caller_directory> directory
     = std::make_shared<caller_directory>(
       std::make_shared<core::access_policy>(core::access_policy{true, {}}));
+  std::shared_ptr<core::answer_budget> large_messages
+    = std::make_shared<core::answer_budget>(3 << 20);
   std::optional<network::connection_guard> guard;
 };
 
@@ -115,6 +118,29 @@ CAF_TEST(heartbeats do not keep a connection open that needs a login) {
                 == (needs_login ? verdict::close : verdict::deliver));
     }
   }
+}
+
+CAF_TEST(a large message of a client needs room until it has arrived) {
+  auto announce = [this](uint32_t bytes) {
+    return guard->on_header(encode(
+      caf::io::basp::header{message_type::direct_message, 0, bytes, 0, 5, 7}));
+  };
+  constexpr uint32_t mb = 1 << 20;
+  connect(transport::client_certificate);
+  CAF_CHECK(shake_hands(peer) == verdict::deliver);
+  core::answer_charge of_others{large_messages, mb};
+  CAF_CHECK(announce(3 * mb) == verdict::close);
+  CAF_CHECK(announce(2 * mb) == verdict::await_payload);
+  CAF_CHECK_EQUAL(large_messages->held(), 3 * mb);
+  guard->on_payload("any");
+  CAF_CHECK_EQUAL(large_messages->held(), mb);
+  of_others.resize(3 * mb);
+  CAF_CHECK(announce(network::connection_guard::max_small_payload)
+            == verdict::await_payload);
+  of_others.resize(0);
+  CAF_CHECK(announce(2 * mb) == verdict::await_payload);
+  guard.reset();
+  CAF_CHECK_EQUAL(large_messages->held(), 0u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
