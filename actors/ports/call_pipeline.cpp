@@ -64,7 +64,7 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
   known = &lane;
   lane.owner = shared_from_this();
   lane.target = target;
-  lane.omits_sources = lane.must_send_sources = false;
+  lane.omits_sources = lane.must_send_sources = lane.has_waited = false;
   lane.calls.push_back(x);
   // A full disk refuses a key's batch as a whole, so a delete that comes first
   // must not share its request with the writes that it makes room for.

@@ -6,6 +6,7 @@
 #include "covey/actors/ports/pending_call.hpp"
 #include "covey/core/base/flat_table.hpp"
 #include "covey/core/base/linked_queue.hpp"
+#include "covey/core/flow/source_window.hpp"
 
 #include <memory>
 
@@ -27,6 +28,10 @@ struct call_lane : core::pool_slot {
   bool omits_sources = false;
   /// The leader has stopped early, perhaps at a source that it lacks.
   bool must_send_sources = false;
+  /// It has waited for room for its sources, and has not sent them since.
+  bool has_waited = false;
+  /// For the sources of the request in flight.
+  core::source_window::reservation copies;
   /// Among the unsent lanes of its owner, or the lanes of its request.
   call_lane* next = nullptr;
 };

@@ -4,6 +4,7 @@
 
 #include "covey/actors/ports/call_pipeline.hpp"
 #include "covey/actors/ports/leader_requests.hpp"
+#include "covey/core/flow/source_window.hpp"
 
 #include <utility>
 
@@ -38,6 +39,7 @@ struct call_slots {
   core::slot_pool<owned_call> owned_calls;
   core::slot_pool<call_lane> lanes;
   leader_requests to_leaders;
+  core::source_window sources;
 };
 
 } // namespace covey

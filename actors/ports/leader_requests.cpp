@@ -1,5 +1,7 @@
 #include "covey/actors/ports/leader_requests.hpp"
 
+#include "covey/actors/ports/call_slots.hpp"
+
 #include <utility>
 
 namespace covey {
@@ -24,6 +26,7 @@ void for_each_sent_call(const call_lane* lane, F f) {
 
 void on_leader_response(keyspace_host& host, call_lane& first,
                         client_answer& response) {
+  first.copies.reset();
   if (response.values.empty())
     return call_pipeline::complete(host, first, response);
   auto events = take_events(response);
@@ -46,6 +49,30 @@ size_t leader_requests::add_sources(const pending_call& x, call_lane& from) {
   return bytes;
 }
 
+bool leader_requests::reserve_sources(call_lane& from) {
+  size_t bytes = 0;
+  for (const auto& [name, text] : sources_)
+    bytes += text->size();
+  auto& window = host_.calls().sources;
+  if (!window.must_wait(host_.memory(), bytes)) {
+    from.copies = window.reserve(host_.memory(), bytes);
+    from.has_waited = false;
+    return true;
+  }
+  sources_.clear();
+  window.wait([this, &from](const request_failure* failure) {
+    if (failure != nullptr) {
+      auto response = error_response(*failure);
+      return call_pipeline::complete(host_, from, response);
+    }
+    // The requests before it have probably brought the leader its sources.
+    if (!std::exchange(from.has_waited, true))
+      from.must_send_sources = false;
+    add(from, false);
+  });
+  return false;
+}
+
 void leader_requests::add(call_lane& from, bool may_share) {
   const auto& first = *from.calls.first();
   request own;
@@ -64,6 +91,8 @@ void leader_requests::add(call_lane& from, bool may_share) {
     may_share = may_share && x->access == first.access;
   }
   from.sent = own.calls;
+  if (!sources_.empty() && !reserve_sources(from))
+    return;
   if (!may_share || !shares_ || own.bytes > max_shared_request_bytes
       || (first.access != call_access::gets
           && first.access != call_access::sets))

@@ -47,6 +47,8 @@ private:
   void join(const request& own);
   /// Chooses the sources that `x` brings along, and returns their size.
   size_t add_sources(const pending_call& x, call_lane& from);
+  /// Returns false if the lane must wait for room. It is then added again.
+  bool reserve_sources(call_lane& from);
   void send(const request& x);
 
   keyspace_host& host_;

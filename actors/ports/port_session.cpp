@@ -37,17 +37,18 @@ void port_session::end_input() {
 
 void port_session::client_left() {
   flags_->has_left = flags_->has_ended_input = true;
-  replies_.output.clear();
+  pump();
 }
 
 void port_session::kill(std::string_view why) {
   kill_reason_ = why;
   flags_->closing = true;
-  client_left();
   input_.consume(input_.size());
+  client_left();
   // No other client should be disconnected for memory that is about to be
   // released.
-  charge_ = {};
+  if (!replies_.has_large_commands())
+    charge_ = {};
   on_output_();
 }
 
@@ -80,6 +81,8 @@ void port_session::deliver_shared(core::shared_message_ptr message) {
 }
 
 void port_session::pump() {
+  if (flags_->has_left && replies_.has_replies())
+    replies_.drop_replies();
   auto has_work
     = input_.size() > 0 || state_of_input() == input_state::holds_command;
   if (!flags_->closing && has_work && !std::exchange(pumping_, true))

@@ -53,7 +53,8 @@ public:
   core::output_queue& unsent() {
     return replies_.output;
   }
-  /// The first `n` bytes of the output have been sent.
+  /// The first `n` bytes of the output have been sent. With 0, this only starts
+  /// the commands that can start now.
   void sent(size_t n);
   size_t input_bytes() const {
     return input_.size();
@@ -73,7 +74,8 @@ public:
   virtual void client_left();
   /// Drops the buffers and the commands that have not started, and asks the
   /// broker to close the connection now. The broker logs `why`, a literal,
-  /// unless it is empty.
+  /// unless it is empty. Large running commands count in the budget until they
+  /// end, or the session does.
   void kill(std::string_view why = {});
   std::optional<std::string_view> kill_reason() const {
     return kill_reason_;
@@ -135,7 +137,8 @@ protected:
   bool is_short_step = false;
 
 private:
-  /// Starts as many commands as possible, now or in a later time slice.
+  /// Starts as many commands as possible, now or in a later time slice. Drops
+  /// the replies first if the client has left.
   void pump();
   void start_commands();
   void update_charge();

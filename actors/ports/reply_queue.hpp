@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/base/ring_queue.hpp"
+#include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/output_queue.hpp"
 
 #include <algorithm>
@@ -45,6 +46,8 @@ public:
   /// Whether another command may start if the unsent replies, and the expected
   /// ones, are to stay within `limit`. Few may run until replies have come.
   bool has_room(uint64_t limit) const;
+  /// Releases the output, and the replies that wait for earlier ones.
+  void drop_replies();
 
   /// The commands whose replies are not in the output yet.
   size_t size() const {
@@ -60,6 +63,18 @@ public:
   /// Of their arguments, and of the replies that wait for earlier ones.
   size_t bytes() const {
     return bytes_;
+  }
+  /// The part of `bytes` that running commands hold.
+  size_t argument_bytes() const {
+    return bytes_ - kept_bytes_;
+  }
+  /// Whether that part is too large for the budget to ignore.
+  bool has_large_commands() const {
+    return argument_bytes() > core::client_memory::small_bytes;
+  }
+  /// Whether `drop_replies` would release anything.
+  bool has_replies() const {
+    return output.size() > 0 || kept_bytes_ > 0;
   }
 
   core::output_queue output;
@@ -82,6 +97,8 @@ private:
   core::ring_queue<slot, 2 << 10> slots_;
   uint64_t first_ = 0;
   size_t bytes_ = 0;
+  /// Of the replies in `slots_`.
+  size_t kept_bytes_ = 0;
   /// The largest reply, and less after each smaller one.
   size_t usual_reply_bytes_ = 1 << 20;
 };

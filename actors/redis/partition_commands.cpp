@@ -1,5 +1,6 @@
 #include "covey/actors/redis/partition_commands.hpp"
 
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
@@ -7,6 +8,7 @@
 #include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace covey::redis {
 
@@ -133,8 +135,13 @@ struct prepared_exec {
   size_t bytes = 0;
   /// The commands in `body`.
   std::vector<sent_command> sent;
-  /// Only for a block that joins the connection's pipeline.
+  /// Those that the calls of `body` name.
   std::vector<call_source> sources;
+  /// The block has waited for room for copies of them.
+  bool has_waited = false;
+  core::source_window::reservation copies;
+  /// Counts `replies` in the clients' budget.
+  core::answer_charge charge;
   /// With their positions, in reverse order. They run before the others.
   std::vector<std::pair<size_t, redis_request>> deferred;
   std::vector<sent_message> publishers;
@@ -145,9 +152,26 @@ struct prepared_exec {
 };
 
 /// Stores a reply that the leader does not provide.
-void keep_reply(prepared_exec& exec, size_t position, reply x) {
-  exec.bytes += core::approximate_size(x);
+void keep_reply(redis_host& host, prepared_exec& exec, size_t position,
+                reply x) {
+  auto charge = host.memory().charge();
+  charge.resize(core::approximate_size(x));
+  exec.bytes += charge.bytes();
+  exec.charge.absorb(std::move(charge));
   exec.replies[position] = std::move(x);
+}
+
+/// Whether the node can keep what it has prepared.
+bool can_keep(const redis_host& host, const prepared_exec& exec) {
+  return exec.bytes <= max_bytes_at_gateway
+         && (exec.charge.bytes() == 0
+             || !host.memory().must_release(exec.charge.bytes()));
+}
+
+/// The error for a block that `can_keep` refuses.
+reply too_large_error(const prepared_exec& exec) {
+  return exec.bytes > max_bytes_at_gateway ? discarded(too_large_at_gateway)
+                                           : out_of_memory();
 }
 
 using exec_ptr = std::shared_ptr<prepared_exec>;
@@ -170,10 +194,46 @@ reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
   };
 }
 
+void send_alone(redis_host& host, const prepared_exec& exec, atomic_calls body,
+                reply_to done) {
+  keyspace_client{host, scope_of(host, *exec.client)}.call_atomically(
+    std::move(body), std::move(done));
+}
+
+void send_with_sources(redis_host& host, const exec_ptr& exec);
+
+/// If a leader lacks a source, nothing is applied, and the block is sent again.
+void send_with_names(redis_host& host, const exec_ptr& exec) {
+  send_alone(host, *exec, exec->body, [&host, exec](reply x) {
+    if (x.code() == errc::procedure_refused)
+      send_with_sources(host, exec);
+    else
+      finisher_of_exec(host, exec)(std::move(x));
+  });
+}
+
+void send_with_sources(redis_host& host, const exec_ptr& exec) {
+  auto& window = host.calls().sources;
+  auto bytes = copied_bytes(exec->sources, exec->body);
+  if (window.must_wait(host.memory(), bytes))
+    return window.wait([&host, exec](const request_failure* failure) {
+      if (failure != nullptr)
+        exec->done(error_of(*failure));
+      // The requests before it have probably brought the leaders its sources.
+      else if (!std::exchange(exec->has_waited, true))
+        send_with_names(host, exec);
+      else
+        send_with_sources(host, exec);
+    });
+  exec->copies = window.reserve(host.memory(), bytes);
+  copy_sources(exec->sources, exec->body);
+  send_alone(host, *exec, std::move(exec->body), finisher_of_exec(host, exec));
+}
+
 /// Runs them in time slices, because they can be slow, and then sends the
 /// block.
 void run_deferred(redis_host& host, const exec_ptr& exec) {
-  while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
+  while (!exec->deferred.empty() && can_keep(host, *exec)) {
     if (!host.slicer().has_time())
       return host.slicer().run(
         [&host, exec, trace = host.traces().current_id()] {
@@ -184,7 +244,7 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
     exec->deferred.pop_back();
     exec->awaited = 2;
     auto keep = [&host, exec, i = position](reply x) {
-      keep_reply(*exec, i, std::move(x));
+      keep_reply(host, *exec, i, std::move(x));
       if (--exec->awaited == 0)
         run_deferred(host, exec);
     };
@@ -193,10 +253,17 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
     if (--exec->awaited > 0)
       return;
   }
-  if (exec->bytes > max_bytes_at_gateway)
-    return exec->done(discarded(too_large_at_gateway));
-  keyspace_client keyspace{host, scope_of(host, *exec->client)};
-  keyspace.call_atomically(std::move(exec->body), finisher_of_exec(host, exec));
+  const auto& sources = exec->sources;
+  if (!exec->deferred.empty() || !can_keep(host, *exec))
+    exec->done(too_large_error(*exec));
+  else if (sources.empty())
+    send_alone(host, *exec, std::move(exec->body),
+               finisher_of_exec(host, exec));
+  else if (std::any_of(sources.begin(), sources.end(),
+                       std::mem_fn(&call_source::is_new)))
+    send_with_sources(host, exec);
+  else
+    send_with_names(host, exec);
 }
 
 /// Adds the command at `position`, which `goes_to_leader`, to the body.
@@ -212,8 +279,8 @@ void add_for_leader(const redis_call& call, size_t position,
   auto reference = scripts.share(*spec, arguments, body.calls);
   auto sources = exec.sources.size();
   if (reference == 0)
-    exec.replies[position] = prepare_for_leader(
-      call, *spec, arguments, call.joins_pipeline ? &exec.sources : nullptr);
+    exec.replies[position]
+      = prepare_for_leader(call, *spec, arguments, &exec.sources);
   if (exec.replies[position].is_error())
     return scripts.forget_last();
   if (spec->has(flag::script))
@@ -269,10 +336,10 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
   auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
   body.calls.reserve(requests.size());
   body.references.reserve(requests.size());
-  const auto& bytes = exec->bytes;
   sent_scripts scripts;
-  for (size_t i = 0; i < requests.size() && bytes <= max_bytes_at_gateway;
-       ++i) {
+  for (size_t i = 0; i < requests.size(); ++i) {
+    if (!can_keep(call.host, *exec))
+      return call.done(too_large_error(*exec));
     auto& [arguments, spec] = requests[i];
     if (spec->has(flag::spans_workers)) {
       exec->deferred.emplace_back(i, std::move(requests[i]));
@@ -281,8 +348,8 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
     // These commands touch no data, and reply at once.
     if (!goes_to_leader(requests[i], ks)) {
       run_command(*spec, {call.host, call.client, std::move(arguments),
-                          [&exec, i](reply x) {
-                            keep_reply(*exec, i, std::move(x));
+                          [&host = call.host, &exec, i](reply x) {
+                            keep_reply(host, *exec, i, std::move(x));
                           }});
       continue;
     }
@@ -295,8 +362,8 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
     }
     add_for_leader(call, i, requests[i], scripts, *exec);
   }
-  if (bytes > max_bytes_at_gateway)
-    return call.done(discarded(too_large_at_gateway));
+  if (!can_keep(call.host, *exec))
+    return call.done(too_large_error(*exec));
   exec->done = std::move(call.done);
   exec->client = call.connection->shared_client();
   std::reverse(exec->deferred.begin(), exec->deferred.end());

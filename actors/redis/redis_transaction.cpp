@@ -1,6 +1,8 @@
 #include "covey/actors/redis/redis_transaction.hpp"
 
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
+#include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
@@ -222,8 +224,28 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
   return result;
 }
 
+size_t redis_transaction::named_script_bytes(std::string_view key) const {
+  size_t result = 0;
+  for (auto i : left_)
+    if (commands_[i].spec->has(flag::by_hash) && is_of(i, key))
+      if (const auto* known
+          = host_.scripts().find(core::lower(commands_[i].arguments[1])))
+        result += known->source->size();
+  return result;
+}
+
 void redis_transaction::run_on_key(const std::string& key,
                                    std::optional<uint64_t> watched_version) {
+  auto& window = host_.calls().sources;
+  auto copied = named_script_bytes(key);
+  if (window.must_wait(host_.memory(), copied))
+    return window.wait([self = shared_from_this(), key,
+                        watched_version](const request_failure* failure) {
+      if (failure != nullptr)
+        self->done_(error_of(*failure));
+      else
+        self->run_on_key(key, watched_version);
+    });
   std::vector<std::vector<std::string>> steps;
   std::vector<size_t> included;
   size_t bytes = 0;
@@ -248,7 +270,8 @@ void redis_transaction::run_on_key(const std::string& key,
     body.watched.versions[key] = *watched_version;
   keyspace_client{host_, scope_of(host_, *client_)}.call_atomically(
     std::move(body),
-    [self = shared_from_this(), included = std::move(included)](reply x) {
+    [self = shared_from_this(), included = std::move(included),
+     copies = window.reserve(host_.memory(), copied)](reply x) {
       if (x.what != reply::kind::array) {
         self->done_(x.is_error() ? x : reply::null_array());
         return;

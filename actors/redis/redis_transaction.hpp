@@ -16,6 +16,8 @@ namespace covey::redis {
 /// What a client has seen of the keys that it watches.
 struct watched_keys : key_versions {
   size_t database = 0;
+  /// For the long keys. The session counts a usual size for every key.
+  core::answer_charge charge{};
 
   size_t size() const {
     return versions.size() + tokens.size();
@@ -45,6 +47,8 @@ private:
   /// Runs the commands on `key` atomically, and then the others.
   void run_on_key(const std::string& key,
                   std::optional<uint64_t> watched_version);
+  /// The size of the scripts that the commands on `key` name by their SHA-1.
+  size_t named_script_bytes(std::string_view key) const;
   /// The key, if several commands name it and none involves another.
   std::optional<std::string> only_key() const;
   /// Why it cannot run after WATCH; else the watched key that it changes, if

@@ -1,5 +1,6 @@
 // EVAL, EVALSHA and SCRIPT.
 
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/peers/script_lookup.hpp"
@@ -29,12 +30,8 @@ reply load_script(redis_host& host, const std::string& user,
   return reply::bulk(std::move(sha));
 }
 
-/// EVAL, EVALSHA and their read-only forms.
-void eval(redis_call& call) {
-  if (!resolve_script(*call.spec, call.arguments, call.host, call.client)) {
-    call.done(reply::error(no_such_script));
-    return;
-  }
+/// `call.arguments` has the source.
+void run_with_source(redis_call& call) {
   call.arguments.front() = call.spec->single_key_form;
   auto keys = core::to_integer(call.arguments[2]);
   const auto* error = key_count_error(call.arguments);
@@ -64,6 +61,42 @@ void eval(redis_call& call) {
   }
   auto key = call.arguments[3];
   read(std::move(call), std::move(key), run_script);
+}
+
+/// The replicas of a leaderless keyspace cannot ask for a script, so each call
+/// carries a copy.
+void run_with_copy(redis_call call, const call_source& source) {
+  auto& host = call.host;
+  auto& window = host.calls().sources;
+  if (window.must_wait(host.memory(), source.text->size()))
+    return window.wait(
+      [&host, client = call.client, spec = call.spec, source,
+       arguments = std::move(call.arguments),
+       done = std::move(call.done)](const request_failure* failure) mutable {
+        if (failure != nullptr)
+          return done(error_of(*failure));
+        run_with_copy({host, client, std::move(arguments), std::move(done),
+                       nullptr, false, spec},
+                      source);
+      });
+  if (auto copies = window.reserve(host.memory(), source.text->size()))
+    call.done = [copies, done = std::move(call.done)](reply x) {
+      done(std::move(x));
+    };
+  copy_source(source, call.arguments[1]);
+  run_with_source(call);
+}
+
+/// EVAL, EVALSHA and their read-only forms, in a leaderless keyspace.
+void eval(redis_call& call) {
+  call_source named;
+  if (!resolve_script(*call.spec, call.arguments, call.host, call.client,
+                      call.spec->has(flag::by_hash) ? &named : nullptr))
+    call.done(reply::error(no_such_script));
+  else if (named.text != nullptr)
+    run_with_copy(std::move(call), named);
+  else
+    run_with_source(call);
 }
 
 reply find_scripts(known_scripts& known,

@@ -12,6 +12,8 @@
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
+#include <map>
+
 namespace covey::redis {
 
 namespace {
@@ -147,6 +149,11 @@ void use_released_kinds(reply& x) {
     use_released_kinds(item);
 }
 
+/// The rights of the script's user may follow the SHA-1 in its argument.
+std::string_view sha_in(std::string_view argument) {
+  return argument.substr(0, argument.find('\n'));
+}
+
 /// The source that the current pipeline has brought for this SHA-1.
 std::optional<std::string_view> source_in_request(core::database& db,
                                                   std::string_view sha) {
@@ -157,7 +164,64 @@ std::optional<std::string_view> source_in_request(core::database& db,
   return std::nullopt;
 }
 
+/// The form with a source of a call that names its script. Empty for any other
+/// call.
+std::string_view form_with_source(std::string_view procedure) {
+  if (procedure == evalsha_without_flush)
+    return eval_without_flush;
+  if (procedure == "evalsha_ro")
+    return "eval_ro";
+  return procedure == "evalsha" ? "eval" : "";
+}
+
+/// For each call, the source that it names or refers to, or null.
+std::vector<const call_source*>
+sources_by_call(const std::vector<call_source>& sources,
+                const atomic_calls& x) {
+  std::map<std::string_view, const call_source*> by_name;
+  for (const auto& source : sources)
+    by_name.emplace(source.name, &source);
+  std::vector<const call_source*> result(x.calls.size());
+  for (size_t i = 0; i < x.calls.size(); ++i) {
+    const auto& line = x.calls[i];
+    if (x.references[i] != 0)
+      result[i] = result[x.references[i] - 1];
+    else if (!form_with_source(line[0]).empty())
+      result[i] = by_name.at(sha_in(line[1]));
+  }
+  return result;
+}
+
 } // namespace
+
+void copy_source(const call_source& source, std::string& argument) {
+  auto rights = argument.substr(source.name.size());
+  argument = *source.text;
+  if (!rights.empty() && core::checks_rights(argument))
+    argument += rights;
+}
+
+void copy_sources(const std::vector<call_source>& sources, atomic_calls& x) {
+  auto named = sources_by_call(sources, x);
+  for (size_t i = 0; i < named.size(); ++i) {
+    if (named[i] == nullptr)
+      continue;
+    auto& line = x.calls[i];
+    line[0] = form_with_source(line[0]);
+    if (x.references[i] == 0)
+      copy_source(*named[i], line[1]);
+  }
+}
+
+size_t copied_bytes(const std::vector<call_source>& sources,
+                    const atomic_calls& x) {
+  auto named = sources_by_call(sources, x);
+  size_t result = 0;
+  for (size_t i = 0; i < named.size(); ++i)
+    if (named[i] != nullptr && (x.references[i] == 0 || x.keys.is_scattered()))
+      result += named[i]->text->size();
+  return result;
+}
 
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments, redis_host& host,
@@ -260,8 +324,7 @@ reply run_script_on_rows(core::database& db,
   const core::script_header* known = nullptr;
   std::string_view sha;
   if (spec.has(flag::by_hash)) {
-    // The rights of its user may follow.
-    sha = source->substr(0, source->find('\n'));
+    sha = sha_in(*source);
     known = header_of_compiled_script(sha);
     source = known != nullptr ? "" : source_in_request(db, sha);
   }

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/ports/pending_call.hpp"
+#include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
@@ -51,6 +51,17 @@ core::reply resolve_function(const core::command_spec& spec,
                              std::vector<std::string>& arguments,
                              redis_host& host, const redis_client& client,
                              call_source* named);
+
+/// Replaces the name that one of these two functions has left in `argument`
+/// with a copy of its source.
+void copy_source(const call_source& source, std::string& argument);
+
+/// Gives each call that names one of `sources` a copy instead.
+void copy_sources(const std::vector<call_source>& sources, atomic_calls& x);
+/// The size of those copies in the request, or in its parts if `x` may be
+/// divided among partitions.
+size_t copied_bytes(const std::vector<call_source>& sources,
+                    const atomic_calls& x);
 
 /// SCRIPT KILL. As in Redis, the selected database does not matter.
 void kill_scripts(redis_call& call);

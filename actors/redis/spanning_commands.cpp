@@ -79,25 +79,36 @@ void read_separately(redis_call& call, const keyspace_client& keyspace,
   struct progress {
     const core::command_spec& spec;
     reply_to done;
-    size_t max_bytes;
+    const redis_host& host;
     std::vector<reply> replies;
     size_t missing = replies.size();
-    size_t bytes = 0;
+    core::answer_charge kept = host.memory().charge();
+    bool has_failed = false;
 
+    void keep(size_t index, reply x) {
+      kept.resize(kept.bytes() + core::approximate_size(x));
+      if (kept.bytes() > host.most_answer_bytes())
+        x = reply::error("ERR the reply is too large: request fewer keys");
+      else if (host.memory().must_release(kept.bytes()))
+        x = out_of_memory();
+      has_failed = x.is_error();
+      if (has_failed) {
+        replies.assign(1, x);
+        kept.resize(0);
+      } else {
+        replies[index] = std::move(x);
+      }
+    }
     void add(size_t index, reply x) {
-      bytes += core::approximate_size(x);
-      replies[index]
-        = bytes <= max_bytes
-            ? std::move(x)
-            : reply::error("ERR the reply is too large: request fewer keys");
+      if (!has_failed)
+        keep(index, std::move(x));
       if (--missing == 0)
         done(join_replies(spec, replies.data(), replies.size()));
     }
   };
   auto count = call.arguments.size() - 1;
-  auto all = std::make_shared<progress>(
-    progress{*call.spec, std::move(call.done), call.host.most_answer_bytes(),
-             std::vector<reply>(count)});
+  auto all = std::make_shared<progress>(progress{
+    *call.spec, std::move(call.done), call.host, std::vector<reply>(count)});
   for (size_t i = 0; i < count; ++i) {
     const auto& key = call.arguments[i + 1];
     auto keys = keyspace.group_keys();

@@ -16,6 +16,24 @@ using core::reply;
 
 constexpr size_t most_watched = 10'000;
 
+/// What a watched key takes beyond the session's estimate.
+size_t extra_key_bytes(std::string_view key) {
+  constexpr size_t max_usual_bytes = 512;
+  return key.size() > max_usual_bytes ? key.size() : 0;
+}
+
+template <class Map>
+size_t extra_key_bytes_in(const Map& keys) {
+  size_t result = 0;
+  for (const auto& x : keys)
+    result += extra_key_bytes(x.first);
+  return result;
+}
+
+size_t extra_key_bytes_in(const key_versions& x) {
+  return extra_key_bytes_in(x.versions) + extra_key_bytes_in(x.tokens);
+}
+
 /// The rest of such a transaction would not be atomic, as that keyspace
 /// promises.
 bool selects_linearizable(redis_host& host, const redis_request& x) {
@@ -121,15 +139,20 @@ void start_watching(redis_call& call) {
   keys.erase(keys.begin());
   if (!keyspace.can_watch(keys))
     return call.done(reply::error(cross_slot_error));
-  auto on_versions = [connection = call.connection->shared_from_this(),
-                      done = call.done](key_versions& found) {
-    auto& watched = connection->watched;
-    watched.database = connection->client.database;
-    // A key that is already watched keeps its earlier version.
-    watched.versions.merge(found.versions);
-    watched.tokens.merge(found.tokens);
-    done(reply::ok());
-  };
+  auto on_versions
+    = [connection = call.connection->shared_from_this(),
+       &memory = call.host.memory(), done = call.done](key_versions& found) {
+        auto& watched = connection->watched;
+        watched.database = connection->client.database;
+        auto bytes = extra_key_bytes_in(found);
+        // A key that is already watched keeps its earlier version.
+        watched.versions.merge(found.versions);
+        watched.tokens.merge(found.tokens);
+        auto added = memory.charge();
+        added.resize(bytes - extra_key_bytes_in(found));
+        watched.charge.absorb(std::move(added));
+        done(reply::ok());
+      };
   keyspace.watch(keys, std::move(on_versions), call.done);
 }
 
@@ -140,12 +163,18 @@ void watch_keys(redis_call& call) {
     return;
   }
   auto& watched = connection.watched;
-  if (watched.size() + call.arguments.size() - 1 > most_watched)
+  auto bytes = watched.charge.bytes();
+  for (const auto& key : call.arguments)
+    bytes += extra_key_bytes(key);
+  if (watched.size() + call.arguments.size() - 1 > most_watched
+      || bytes > multi_queue::max_bytes)
     call.done(reply::error(
       "ERR too many watched keys: run UNWATCH and watch fewer keys"));
   else if (watched.size() > 0 && watched.database != call.client.database)
     call.done(reply::error("ERR this connection is watching keys in another "
                            "database: run UNWATCH first"));
+  else if (!call.host.memory().admits_transaction(bytes))
+    call.done(out_of_memory());
   else
     start_watching(call);
 }

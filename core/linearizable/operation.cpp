@@ -574,6 +574,7 @@ request_failure failure_of(operation_status status, const std::string& bytes) {
        {operation_status::deferred, errc::leased},
        {operation_status::cursor_lost, errc::cursor_lost},
        {operation_status::refused, errc::procedure_refused},
+       {operation_status::lacks_source, errc::procedure_refused},
        {operation_status::over_quota, errc::over_quota}};
   for (auto [known, code] : codes)
     if (known == status)

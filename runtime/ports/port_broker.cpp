@@ -113,6 +113,16 @@ port_broker::port_broker(caf::io::broker& self, event_loop& loop,
   factory_.emplace(socket_loop(loop_), connection_settings());
 }
 
+port_broker::~port_broker() {
+  report_buffers(0);
+}
+
+void port_broker::report_buffers(uint64_t bytes) {
+  // Unsigned addition wraps around, so this also subtracts.
+  worker_.node->worker.counters.client_buffer_bytes
+    += bytes - std::exchange(reported_bytes_, bytes);
+}
+
 caf::message_handler port_broker::handlers() {
   return {
     [this](const caf::io::new_data_msg& x) {
@@ -293,7 +303,9 @@ void port_broker::flush() {
 void port_broker::send_requests() {
   // A quarter of the worker's limit is left to native clients.
   uint64_t limit = worker_.node->worker.counters.load_limit;
-  auto& shared = host_.calls().to_leaders;
+  auto& calls = host_.calls();
+  auto& shared = calls.to_leaders;
+  calls.sources.resume(memory_, now_ms());
   // The failure of a request can start further calls.
   do {
     shared.flush();
@@ -374,6 +386,7 @@ bool port_broker::sweep() {
   while (!pauses_us_.empty() && pauses_us_.begin()->first < now_us)
     pauses_us_.extract(pauses_us_.begin()).mapped()();
   check_drained();
+  report_buffers(memory_.held());
   auto now = now_ms();
   if (now < next_sweep_ms_)
     return false;

@@ -37,6 +37,7 @@ public:
   port_broker(caf::io::broker& self, event_loop& loop,
               const port_config& config, port_worker worker,
               port_protocol& protocol, keyspace_host& host);
+  ~port_broker();
   port_broker(const port_broker&) = delete;
   port_broker& operator=(const port_broker&) = delete;
 
@@ -100,6 +101,8 @@ private:
                     uint64_t arrived_us);
   void send_requests();
   void check_drained();
+  /// Replaces this broker's part of the statistic `clients.buffer_bytes`.
+  void report_buffers(uint64_t bytes);
 
   caf::io::broker& self_;
   event_loop& loop_;
@@ -117,6 +120,7 @@ private:
   /// By the time of their end. At most one for each connection.
   std::multimap<uint64_t, std::function<void()>> pauses_us_;
   uint64_t next_sweep_ms_ = 0;
+  uint64_t reported_bytes_ = 0;
   /// Not 0: the node has been stopping since then.
   uint64_t draining_since_ms_ = 0;
   caf::response_promise drained_;

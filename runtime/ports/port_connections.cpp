@@ -19,6 +19,13 @@ bool has_unacknowledged_bytes(int socket) {
   return ::ioctl(socket, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
+/// A client's memory without that of its running commands, which no
+/// disconnection releases.
+uint64_t buffer_bytes(const port_session& x) {
+  auto all = x.memory_bytes();
+  return all - std::min<uint64_t>(all, x.replies().argument_bytes());
+}
+
 } // namespace
 
 port_connections::port_connections(caf::io::broker& self,
@@ -123,7 +130,7 @@ void port_connections::client_left(handle x) {
   auto i = connections_.find(x);
   if (i == connections_.end())
     return;
-  leaving_.push_back({i->second.session, i->second.admission});
+  leaving_.push_back({{i->second.session, i->second.admission}});
   pending_logins_.erase({i->second.pending_since_ms, x});
   connections_.erase(i);
   leaving_.back().session->client_left();
@@ -143,14 +150,40 @@ void port_connections::flush() {
 }
 
 void port_connections::finish_leaving() {
-  auto done = [](const admitted_client& client) {
+  auto done = [](const leaving_client& client) {
     auto& x = *client.session;
-    while (!x.output().empty())
-      x.sent(x.output().size());
-    return x.is_idle();
+    while (x.replies().has_replies())
+      x.sent(0);
+    return x.is_idle()
+           || (x.kill_reason() && !x.replies().has_large_commands());
   };
   leaving_.erase(std::remove_if(leaving_.begin(), leaving_.end(), done),
                  leaving_.end());
+}
+
+void port_connections::expire_leaving() {
+  auto is_late = [this](leaving_client& client) {
+    auto& x = *client.session;
+    // The client's limits rise when other clients release memory.
+    x.sent(0);
+    // Input only shrinks, so the difference grows with any progress.
+    if (!client.deadline.has_passed(x.replies().first() - x.input_bytes()))
+      return false;
+    abandon(x, "they have taken too long");
+    return true;
+  };
+  leaving_.erase(std::remove_if(leaving_.begin(), leaving_.end(), is_late),
+                 leaving_.end());
+}
+
+void port_connections::abandon(port_session& x, const char* why) {
+  if (x.kill_reason())
+    return;
+  node_.log->warn("{}-gateway: discarding the remaining commands of a client "
+                  "that has disconnected, whose buffers use {} bytes: {}",
+                  config_.protocol, x.memory_bytes(), why);
+  ++node_.worker.counters.clients_dropped;
+  x.kill();
 }
 
 void port_connections::send(handle x, connection& to) {
@@ -206,14 +239,18 @@ void port_connections::set_halted(connection& c, bool halted) {
 void port_connections::evict() {
   if (!memory_.is_exhausted())
     return;
+  constexpr const char* why = "client buffers exceed twice limits.answers-mb";
+  for (const auto& client : leaving_)
+    if (memory_.must_release(buffer_bytes(*client.session)))
+      abandon(*client.session, why);
   std::vector<std::pair<uint64_t, handle>> largest;
   for (const auto& [x, c] : connections_)
-    if (memory_.must_release(c.session->memory_bytes()))
-      largest.emplace_back(c.session->memory_bytes(), x);
+    if (memory_.must_release(buffer_bytes(*c.session)))
+      largest.emplace_back(buffer_bytes(*c.session), x);
   std::sort(largest.rbegin(), largest.rend());
   for (const auto& [bytes, x] : largest)
     if (memory_.must_release(bytes))
-      drop(x, "client buffers exceed twice limits.answers-mb");
+      drop(x, why);
 }
 
 void port_connections::drop(handle x, const char* why) {
@@ -237,6 +274,9 @@ void port_connections::close_killed(handle x, std::string_view why) {
 void port_connections::disconnect(handle x) {
   const auto& c = connections_.at(x);
   c.session->kill();
+  // Otherwise a client could escape the budget by reconnecting.
+  if (c.session->replies().has_large_commands())
+    leaving_.push_back({{c.session, nullptr}});
   pending_logins_.erase({c.pending_since_ms, x});
   connections_.erase(x);
   self_.close(x);
@@ -274,6 +314,7 @@ bool port_connections::has_running_commands() const {
 }
 
 void port_connections::sweep() {
+  expire_leaving();
   auto now = now_ms();
   auto login_ms = static_cast<uint64_t>(config_.login_timeout.count());
   while (auto x = oldest_pending_login(now - std::min(now, login_ms))) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/flow/departure_deadline.hpp"
 #include "covey/messages/network/rare_word.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
 
@@ -47,7 +48,8 @@ public:
 
   void receive(handle x, std::string_view bytes);
   void transferred(const caf::io::data_transferred_msg& x);
-  /// The session lives until the commands that have arrived are done.
+  /// The session lives until the commands that have arrived are done, or its
+  /// `departure_deadline` has passed.
   void client_left(handle x);
   /// Sends what sessions have for their clients, and enforces the budget.
   void flush();
@@ -67,6 +69,10 @@ private:
   struct admitted_client {
     std::shared_ptr<port_session> session;
     std::shared_ptr<void> admission;
+  };
+  /// Its connection is closed. One that this node has closed has no admission.
+  struct leaving_client : admitted_client {
+    core::departure_deadline deadline{};
   };
   struct connection : admitted_client {
     client_registry::registration registration;
@@ -98,7 +104,8 @@ private:
   void send(handle x, connection& to);
   void send_messages(handle x, connection& to);
   static void set_halted(connection& c, bool halted);
-  /// Disconnects the largest clients while the memory budget is exhausted.
+  /// While the memory budget is exhausted, discards the buffers of clients that
+  /// have left, and then disconnects the clients with the largest buffers.
   void evict();
   /// Closes a connection for the memory it holds.
   void drop(handle x, const char* why);
@@ -111,6 +118,10 @@ private:
   std::optional<handle> oldest_pending_login(uint64_t latest_ms);
   /// Discards the replies of clients that have left.
   void finish_leaving();
+  /// Ends the sessions whose `departure_deadline` has passed.
+  void expire_leaving();
+  /// Discards the commands that a client has left behind, unless they run.
+  void abandon(port_session& x, const char* why);
 
   caf::io::broker& self_;
   const port_config& config_;
@@ -119,7 +130,7 @@ private:
   core::time_slicer& fan_out_;
   std::unordered_map<handle, connection, handle_hash> connections_;
   std::vector<handle> dirty_;
-  std::vector<admitted_client> leaving_;
+  std::vector<leaving_client> leaving_;
   /// The oldest first. Some may have logged in since they were added.
   std::set<std::pair<uint64_t, handle>> pending_logins_;
   network::rare_word warn_of_logins_;

@@ -1,6 +1,7 @@
 // FUNCTION, FCALL and FCALL_RO.
 
 #include "covey/actors/ports/availability.hpp"
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/peers/script_lookup.hpp"
@@ -38,6 +39,8 @@ struct catalog_change {
   /// Returns an error, or nil.
   std::function<reply(function_catalog&, const catalog_change&)> edit;
   uint32_t attempts = 0;
+  /// For the copy of all libraries in the request that is in flight.
+  core::source_window::reservation copies;
 };
 
 using change_ptr = std::shared_ptr<catalog_change>;
@@ -47,17 +50,41 @@ void read_catalog(redis_host& host, uint32_t keyspace, const reply_to& done,
                   std::function<void(const function_cache::copy&)> use) {
   if (!host.may_use(core::feature::functions))
     return use({});
-  auto& cache = host.scripts().functions;
-  cache.read(keyspace, [&cache, keyspace, done, use = std::move(use)] {
-    const auto& copy = cache.copy_of(keyspace);
+  auto finish = [&host, keyspace, done, use = std::move(use)] {
+    const auto& copy = host.scripts().functions.copy_of(keyspace);
     if (copy.error.is_error())
       done(copy.error);
     else
       use(copy);
+  };
+  // One read serves many commands, and each may copy all libraries. The port
+  // enforces its memory budget between time slices.
+  host.scripts().functions.read(keyspace, [&host, finish = std::move(finish)] {
+    host.slicer().run(finish);
   });
 }
 
 void apply_change(const change_ptr& x);
+
+/// Returns false if the change must wait for room. It is then applied again.
+bool reserve_copy(const change_ptr& x, const function_catalog& next) {
+  size_t bytes = 0;
+  for (const auto& [name, library] : next.libraries)
+    bytes += library.source.size();
+  auto& window = x->host.calls().sources;
+  const auto& memory = x->host.memory();
+  if (x->copies || !window.must_wait(memory, bytes)) {
+    x->copies = window.reserve(memory, bytes);
+    return true;
+  }
+  window.wait([x, &window, &memory, bytes](const request_failure* failure) {
+    if (failure != nullptr)
+      return x->done(error_of(*failure));
+    x->copies = window.reserve(memory, bytes);
+    apply_change(x);
+  });
+  return false;
+}
 
 void finish_change(const change_ptr& x, const reply& outcome) {
   if (!outcome.is_error() && outcome.number == 0)
@@ -67,6 +94,7 @@ void finish_change(const change_ptr& x, const reply& outcome) {
                "TRYAGAIN other clients keep changing the functions"));
   if (outcome.is_error() && !may_have_applied(outcome))
     return x->done(outcome);
+  x->copies = nullptr;
   announce_functions(x->host, [x, outcome] {
     x->done(outcome.is_error() ? outcome : x->result);
   });
@@ -83,6 +111,8 @@ void apply_change(const change_ptr& x) {
       if (!x->host.may_use(core::feature::functions))
         return x->done(reply::error(
           "ERR functions can be loaded only after 'covey upgrade finish'"));
+      if (!reserve_copy(x, next))
+        return;
       next.version = x->host.random() | 1;
       call_function_store(x->host, x->keyspace,
                           {std::string{core::function_store::write_command},

@@ -9,6 +9,7 @@
 #include "covey/actors/redis/lua/lua_sandbox.hpp"
 #include "covey/actors/redis/lua/lua_struct.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
+#include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -126,7 +127,7 @@ public:
     client_ = {};
     return !has_run_out_of_memory_
            && sandbox_.stopped() == lua_sandbox::stop_reason::none
-           && scripts_.size() + by_hash_.size() <= max_compiled_scripts
+           && std::max(scripts_.size(), by_hash_.size()) <= max_compiled_scripts
            && source_bytes_ <= max_compiled_source_bytes
            && sandbox_.bytes() <= max_idle_heap_bytes()
            && sandbox_.largest_block() <= max_idle_block_bytes;
@@ -193,7 +194,12 @@ const interpreter::script* interpreter::compile(const std::string& source,
   if (auto known = scripts_.find(source); known != scripts_.end())
     return &known->second;
   auto x = load(source, error);
-  return x ? &scripts_.emplace(source, std::move(*x)).first->second : nullptr;
+  if (!x)
+    return nullptr;
+  // An atomic operation brings a source in this form, and later ones name it.
+  if (source.size() >= core::min_shared_argument_bytes)
+    by_hash_.emplace(network::sha1(source), *x);
+  return &scripts_.emplace(source, std::move(*x)).first->second;
 }
 
 const interpreter::script*

@@ -54,8 +54,8 @@ enum class operation_status : uint8_t {
   refused = 12,
   /// The keyspace has reached its size quota.
   over_quota = 13,
-  /// A call of a pipeline names a source that neither the leader nor the
-  /// request has. Never sent or stored.
+  /// A call names a source that neither the leader nor the request has. A
+  /// pipeline ends before that call, and an atomic operation fails as a whole.
   lacks_source = 14,
 };
 

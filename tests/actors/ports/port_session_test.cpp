@@ -27,12 +27,14 @@ public:
   }
 
   std::string started;
+  size_t argument_bytes = 1;
+  uint64_t reply_limit = 16 << 20;
 
 private:
   bool start_next(core::byte_queue& input, reply_queue& replies) override {
-    if (input.size() == 0 || !replies.has_room(16 << 20))
+    if (input.size() == 0 || !replies.has_room(reply_limit))
       return false;
-    replies.open(1);
+    replies.open(argument_bytes);
     started += input.view().front();
     input.consume(1);
     return true;
@@ -95,6 +97,40 @@ CAF_TEST(a closing session starts nothing and ends after its last reply) {
   session->sent(1);
   CAF_CHECK(session->ends());
   CAF_CHECK_EQUAL(session->started, "a");
+}
+
+CAF_TEST(commands behind unread replies run once their client has left) {
+  session->reply_limit = 1;
+  session->feed("ab");
+  session->answer(0);
+  CAF_CHECK_EQUAL(session->started, "a");
+  session->client_left();
+  CAF_REQUIRE_EQUAL(session->started, "ab");
+  session->answer(1);
+  CAF_CHECK(session->is_idle());
+  CAF_CHECK_EQUAL(memory.held(), 0u);
+}
+
+CAF_TEST(a killed session counts only its large commands until they end) {
+  constexpr size_t large = 1 << 20;
+  session->argument_bytes = large;
+  session->feed("ab");
+  session->answer(1);
+  CAF_CHECK_EQUAL(memory.held(), large + 1);
+  session->kill();
+  CAF_CHECK(session->replies().has_large_commands());
+  CAF_CHECK_EQUAL(memory.held(), large);
+  session->answer(0);
+  CAF_CHECK(!session->replies().has_large_commands());
+  CAF_CHECK_EQUAL(memory.held(), 0u);
+}
+
+CAF_TEST(the arguments of running commands count toward the reply limit) {
+  session->argument_bytes = session->reply_limit = 8 << 20;
+  session->feed("ab");
+  CAF_CHECK_EQUAL(session->started, "a");
+  session->answer(0);
+  CAF_CHECK_EQUAL(session->started, "ab");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -3,7 +3,9 @@
 #define CAF_SUITE core.client_limits
 
 #include "covey/core/flow/client_memory.hpp"
+#include "covey/core/flow/departure_deadline.hpp"
 #include "covey/core/flow/request_queue.hpp"
+#include "covey/core/flow/source_window.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/script_cache.hpp"
@@ -275,6 +277,74 @@ CAF_TEST(one user can neither fill the script cache nor evict from it) {
   CAF_CHECK(cache.find("lock") != nullptr);
   CAF_CHECK(cache.find(shared) != nullptr);
   CAF_CHECK(cache.find("0") != nullptr);
+}
+
+/// A window of 1 MB, and commands that each copy a source of 2 MB.
+struct copying_commands {
+  void start(uint64_t id) {
+    if (!window.must_wait(memory, 2 * mb)) {
+      in_flight = window.reserve(memory, 2 * mb);
+      return sent.push_back(id);
+    }
+    window.wait([this, id](const request_failure* failure) {
+      if (failure != nullptr)
+        failed.push_back(id);
+      else
+        start(id);
+    });
+  }
+
+  client_memory memory{std::make_shared<node_budget>(4 * mb, 1), mb};
+  source_window window;
+  source_window::reservation in_flight;
+  ids sent;
+  ids failed;
+};
+
+CAF_TEST(copies of sources count in the budget and take turns in order) {
+  copying_commands x;
+  for (uint64_t id : {1, 2, 3})
+    x.start(id);
+  x.window.resume(x.memory, 0);
+  CAF_CHECK_EQUAL(x.sent, ids{1});
+  CAF_CHECK_EQUAL(x.memory.held(), 2 * mb);
+  CAF_CHECK(!x.window.must_wait(x.memory, source_window::small_bytes));
+  x.in_flight = nullptr;
+  x.start(4);
+  for (int i = 0; i < 3; ++i) {
+    x.window.resume(x.memory, 0);
+    CAF_CHECK_EQUAL(x.memory.held(), 2 * mb);
+    x.in_flight = nullptr;
+  }
+  CAF_CHECK_EQUAL(x.sent, (ids{1, 2, 3, 4}));
+  CAF_CHECK_EQUAL(x.memory.held(), 0u);
+}
+
+CAF_TEST(a command fails once it has waited too long to copy its source) {
+  copying_commands x;
+  x.start(1);
+  x.start(2);
+  x.window.resume(x.memory, 11'000);
+  x.start(3);
+  CAF_CHECK(x.failed.empty());
+  x.window.resume(x.memory, source_window::max_wait_ms + 1);
+  CAF_CHECK_EQUAL(x.failed, ids{2});
+  CAF_CHECK_EQUAL(x.sent, ids{1});
+}
+
+CAF_TEST(the commands of a departed client outlast a stall but have an end) {
+  auto seconds_with_progress_every = [](uint32_t period) {
+    departure_deadline deadline;
+    uint32_t seconds = 0;
+    while (!deadline.has_passed(seconds / period))
+      ++seconds;
+    return seconds;
+  };
+  CAF_CHECK_EQUAL(seconds_with_progress_every(UINT32_MAX),
+                  departure_deadline::max_seconds_without_progress);
+  for (uint32_t period : {1, 11, 21})
+    CAF_CHECK_EQUAL(seconds_with_progress_every(period),
+                    departure_deadline::max_seconds);
 }
 
 } // namespace client_limits_test
