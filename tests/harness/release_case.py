@@ -3,8 +3,8 @@
 tests/released/ has a store of each release: one node was killed, one has pending hints, and some
 keys are deleted. From 71a5e4d on, the store also has linearizable and mergeable keyspaces and a
 user. From 19a2068 on, it has splits, a feed, a DynamoDB table and Memcached items. From 8519a4f5
-on, it has linearizable rows in sorted runs, a keyspace with eviction, and an encrypted archive. From
-aa2b48a5 on, it has a cluster version, expiring fields, a function and cluster settings."""
+on, it has linearizable rows in sorted runs, a keyspace with eviction, and an encrypted archive.
+From aa2b48a5 on, it has a cluster version, expiring fields, a function and cluster settings."""
 
 import pathlib
 import shutil

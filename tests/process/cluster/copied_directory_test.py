@@ -107,6 +107,24 @@ class CopiedDirectoryTest(CounterTest):
         n2.start()
         self.assertEqual(self.read("default", "key"), b"value")
 
+    def test_a_moved_node_needs_every_member_unless_the_operator_accepts_the_copy(self) -> None:
+        n1, _, n3 = self.start(3, KEYSPACES)
+        self.write("value")
+        n1.terminate()
+        move_to_another_disk(n1)
+        n1.start()
+        self.cluster.wait_until_whole()
+        self.check_served_without_repair(b"value")
+        n3.terminate()
+        n1.terminate()
+        move_to_another_disk(n1)
+        n1.start()
+        self.check_first_node_waits("n2")
+        n1.terminate()
+        (n1.data / "ORIGIN").unlink()
+        n1.start()
+        self.assertEqual(self.read("default", "key"), b"value")
+
     def test_a_single_node_serves_a_copy_at_once(self) -> None:
         [n1] = self.start(1, {x: y | {"replication": 1} for x, y in KEYSPACES.items()})
         self.write("value")

@@ -20,8 +20,10 @@ class ReleasedLayoutsTest(ProcessTest):
             [listed] = store.run(keyspace, [["KEYS", "key *"]])
             self.assertEqual({x.decode() for x in listed}, set(expected), keyspace)
         numbers = [b"%d" % i for i in range(FIELDS)]
-        reads = [["HMGET", "hash", *numbers], ["LRANGE", "list", 0, -1], ["SCARD", "set"]]
-        self.assertEqual(store.run("rows", reads), [numbers, numbers, ":2"])
+        replies = store.run(
+            "rows", [["HMGET", "hash", *numbers], ["LRANGE", "list", 0, -1], ["SCARD", "set"]]
+        )
+        self.assertEqual(replies, [numbers, numbers, ":2"])
 
     def check_layout(self, layout: str) -> None:
         store = Store()
