@@ -116,6 +116,7 @@ CAF_TEST(the version is stored and hashed and an unknown one is rejected) {
 CAF_TEST(releases name the versions) {
   CAF_CHECK_EQUAL(release_of(0), "0.5.0");
   CAF_CHECK_EQUAL(release_of(17), "0.6.0");
+  CAF_CHECK_EQUAL(release_of(18), "0.7.0");
   CAF_CHECK(level_of_release(build_version) == newest);
   CAF_CHECK(level_of_release("0.6.12") == 17U);
   CAF_CHECK(level_of_release("0.4.0") == 15U);
@@ -124,6 +125,8 @@ CAF_TEST(releases name the versions) {
     CAF_CHECK(!level_of_release(name));
   CAF_CHECK(irreversible_effects(newest, newest).empty());
   CAF_CHECK_GREATER(irreversible_effects(0, newest).size(), 1U);
+  CAF_CHECK_LESS(irreversible_effects(17, newest).size(),
+                 irreversible_effects(0, newest).size());
 }
 
 } // namespace version_change_test

@@ -50,6 +50,7 @@ CAF_TEST(the epochs of all releases keep their bytes and hashes and formats) {
   CAF_CHECK_EQUAL(formats["71a5e4d"], 7U);
   CAF_CHECK_EQUAL(formats["19a2068"], 15U);
   CAF_CHECK_EQUAL(formats["8519a4f5"], 16U);
+  CAF_CHECK_EQUAL(formats["aa2b48a5"], 17U);
 }
 
 } // namespace released_epochs_test
