@@ -200,6 +200,9 @@ struct client_op
   bool may_be_stale = false;
   /// A `client_query` that is one slice of a long read. Other reads go first.
   bool is_bulk = false;
+  /// In a linearizable keyspace, the request waits out a stall, for
+  /// `core::request_hold_ms`. Other keyspaces ignore it.
+  bool is_held = false;
 
   /// Every kind of write counts as a put.
   client_verb verb() const {

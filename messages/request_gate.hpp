@@ -24,6 +24,8 @@ struct request_reservation {
   size_t bytes = 0;
   uint64_t admitted_us = 0;
   uint64_t deadline_us = 0;
+  /// The part of the time until the deadline that is only for a stall.
+  uint64_t stall_allowance_us = 0;
 };
 
 /// The admission control of a worker's gateway. Ports call it instead of
@@ -41,6 +43,10 @@ public:
   virtual client_answer answer_refused(const client_op&, errc code,
                                        std::string text) const {
     return error_response(code, std::move(text));
+  }
+  /// Whether `op` waits out a stall, given the policy of its keyspace.
+  virtual bool is_held(const client_op&) const {
+    return false;
   }
   /// Sends the queued requests. `port` receives their `client_answers`. Call it
   /// in the same handler as `submit`, and after each batch of `finish` calls.

@@ -6,6 +6,7 @@
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/leaderless/mergeable/merge_form.hpp"
 #include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/client_rules.hpp"
@@ -289,6 +290,9 @@ errc admission::validate(client_op& op, const core::placed_keyspace& ks,
     text = "keyspace " + ks.name + " is read-only";
     return errc::read_only;
   }
+  op.is_held = op.is_held && ks.is_linearizable();
+  if (op.is_held && config_.default_timeout_us < core::request_hold_us)
+    op.deadline_us = now_us + core::request_hold_us;
   op.deadline_us = effective_deadline(op.deadline_us, now_us);
   if (op.deadline_us < now_us
       || (write != nullptr && write->begin_by_us != 0
@@ -425,6 +429,10 @@ request_reservation admission::reserve(const client_op& op,
                            op.waits_for_feed(), op.page_bytes(),
                            op.size(),           now_us,
                            op.deadline_us};
+  if (op.is_held)
+    held.stall_allowance_us
+      = op.deadline_us
+        - std::min(op.deadline_us, now_us + config_.default_timeout_us);
   if (held.is_wait) {
     ++waits_;
     if (session != nullptr)
@@ -470,8 +478,9 @@ void admission::release(const request_reservation& held,
               || response.code == errc::deadline_expired;
   // Other failures return early, so their latency does not reflect the load.
   if ((ok || late) && now_us >= held.admitted_us)
-    load_.answered(now_us - held.admitted_us,
-                   held.deadline_us - held.admitted_us, ok);
+    load_.answered(
+      now_us - held.admitted_us,
+      held.deadline_us - held.stall_allowance_us - held.admitted_us, ok);
 }
 
 void admission::share_load() {

@@ -96,6 +96,11 @@ client_answer request_dispatcher::answer_refused(const client_op& op, errc code,
   return error_response(code, std::move(text));
 }
 
+bool request_dispatcher::is_held(const client_op& op) const {
+  const auto* ks = op.is_held ? view->find_keyspace(op.keyspace) : nullptr;
+  return ks != nullptr && ks->is_linearizable();
+}
+
 void request_dispatcher::send(const caf::actor& port) {
   limits.share_load();
   from_ports_.take_all([&port](const auto& to, auto ops) {

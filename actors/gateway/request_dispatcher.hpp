@@ -31,6 +31,7 @@ public:
   /// A key that is too long to exist reads as absent.
   client_answer answer_refused(const client_op& op, errc code,
                                std::string text) const override;
+  bool is_held(const client_op& op) const override;
   void send(const caf::actor& port) override;
   void finish(const request_reservation& held, client_answer& response,
               uint64_t now_us) override;

@@ -399,6 +399,7 @@ std::optional<client_answer> translate(client_op& op, const core::keyspace& ks,
   auto* encoded = op.find<partition_operation>();
   auto& request = out.request;
   request.writes = write != nullptr;
+  request.is_held = op.is_held;
   if (encoded == nullptr)
     return translate_native(op, ks, node, out);
   if (core::is_transaction_step(encoded->operation.view()))

@@ -124,8 +124,9 @@ void partition_clients::begin_transaction(uint64_t id, client_op&& op,
                                           uint64_t deadline_ms) {
   auto x = to_spanning_request(op, request_of(id).form);
   x.deadline_ms = deadline_ms;
-  auto spent_ns = std::make_shared<uint64_t>(0);
-  auto respond = [this, id, spent_ns](core::transaction_outcome outcome) {
+  auto context = std::make_shared<step_sender::transaction_context>();
+  context->is_held = op.is_held;
+  auto respond = [this, id, context](core::transaction_outcome outcome) {
     client_answer answer;
     if (auto* result = std::get_if<core::operation_result>(&outcome)) {
       core::routed_completion done{id,
@@ -138,10 +139,10 @@ void partition_clients::begin_transaction(uint64_t id, client_op&& op,
     } else {
       answer = to_answer(std::get<core::step_failure>(outcome));
     }
-    answer.execution.set_usual(*spent_ns);
+    answer.execution.set_usual(context->execution_ns);
     finish(id, std::move(answer));
   };
-  steps_.charge_to(spent_ns, [&] {
+  steps_.run_in(context, [&] {
     core::run_across_partitions(steps_, std::move(x), std::move(respond));
   });
 }

@@ -26,11 +26,12 @@ void step_sender::send(uint32_t keyspace, const core::part_address& to,
     {core::encode_operation(std::move(x)), static_cast<uint16_t>(to.slot)},
     writes);
   op.id = ++next_op_id_;
+  op.is_held = context_ && context_->is_held;
   op.deadline_us
     = node_->wall_us() + (deadline_ms - std::min(deadline_ms, now_ms())) * 1000;
   open_.emplace_hint(
     open_.end(), op.id,
-    open_step{std::move(done), deadline_ms + step_lost_after_ms, account_});
+    open_step{std::move(done), deadline_ms + step_lost_after_ms, context_});
   const auto* ks = find_keyspace(keyspace);
   auto worker = ks != nullptr ? core::worker_of(partition_of(op, *ks),
                                                 node_->worker.count())
@@ -43,9 +44,9 @@ void step_sender::on_answer(const client_answer& x) {
   if (!step)
     return;
   auto& open = step.mapped();
-  if (open.execution_ns)
-    *open.execution_ns += x.execution.ns_of(0);
-  charge_to(std::move(open.execution_ns), [&done = open.done, &x] {
+  if (open.context)
+    open.context->execution_ns += x.execution.ns_of(0);
+  run_in(std::move(open.context), [&done = open.done, &x] {
     if (x.code != errc::none)
       return done(x.failure());
     if (auto reply = core::decode_step_reply(x.reply.view()))
@@ -61,8 +62,8 @@ void step_sender::tick(core::feature_set features) {
   for (core::member_index m = 0; m < view_->members(); ++m)
     if (const auto& peer = node_->cluster.peers[m]; peer.up)
       round_trip_ms_ = std::max(round_trip_ms_, peer.distance_us / 1000);
-  for (auto& [f, execution_ns] : std::exchange(later_, {}))
-    charge_to(std::move(execution_ns), f);
+  for (auto& [f, context] : std::exchange(later_, {}))
+    run_in(std::move(context), f);
   while (!open_.empty() && open_.begin()->second.lost_at_ms <= now_ms())
     open_.extract(open_.begin())
       .mapped()

@@ -42,18 +42,24 @@ public:
             core::transaction_step x, uint64_t deadline_ms,
             std::function<void(core::step_outcome)> done) override;
   void later(std::function<void()> f) override {
-    later_.emplace_back(std::move(f), account_);
+    later_.emplace_back(std::move(f), context_);
   }
 
-  /// The nanoseconds for which the steps of a transaction have executed.
-  using account = std::shared_ptr<uint64_t>;
+  /// What the steps of one client's transaction share.
+  struct transaction_context {
+    /// As in `client_op`.
+    bool is_held = false;
+    /// For how long the steps have executed.
+    uint64_t execution_ns = 0;
+  };
+  using context_ptr = std::shared_ptr<transaction_context>;
   /// Calls `f`. The steps that it sends, and those that their callbacks send,
-  /// add to `x` unless that is null.
+  /// belong to `x` unless that is null.
   template <class F>
-  void charge_to(account x, const F& f) {
-    account_.swap(x);
+  void run_in(context_ptr x, const F& f) {
+    context_.swap(x);
     f();
-    account_.swap(x);
+    context_.swap(x);
   }
 
   void adopt(view_ptr view) {
@@ -74,7 +80,7 @@ private:
     std::function<void(core::step_outcome)> done;
     /// The operation was lost with a host that has restarted.
     uint64_t lost_at_ms = 0;
-    account execution_ns{};
+    context_ptr context{};
   };
 
   node_context_ptr node_;
@@ -86,8 +92,8 @@ private:
   core::feature_set features_;
   std::map<uint64_t, open_step> open_;
   std::map<uint32_t, std::vector<client_op>> outgoing_;
-  std::vector<std::pair<std::function<void()>, account>> later_;
-  account account_;
+  std::vector<std::pair<std::function<void()>, context_ptr>> later_;
+  context_ptr context_;
   core::part_resolver resolver_{*this};
 };
 

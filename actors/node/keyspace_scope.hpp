@@ -71,6 +71,8 @@ private:
 struct keyspace_scope {
   uint32_t keyspace = 0;
   core::consistency level;
+  /// As in `client_op`.
+  bool is_held = false;
 
   /// The body is a `client_get`.
   client_op operation_for(std::string_view key) const {
@@ -78,6 +80,7 @@ struct keyspace_scope {
     op.keyspace = keyspace;
     op.level = level;
     op.latest_only = true;
+    op.is_held = is_held;
     op.key.assign(key);
     return op;
   }

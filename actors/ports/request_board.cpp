@@ -1,6 +1,7 @@
 #include "covey/actors/ports/request_board.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 
 #include <vector>
 
@@ -48,7 +49,7 @@ void request_board::submit(const core::request_queue::window& room,
   while (auto* next = queue_.next(room, now_ms)) {
     auto& x = static_cast<row&>(*next);
     auto code = errc::overloaded;
-    if (now_us <= x.deadline_us)
+    if (now_us <= x.deadline_us || now_us <= give_up_us(x))
       code = gate_->submit(*x.op, x.held, text);
     else
       text = "the node is overloaded and did not execute the request: reduce "
@@ -86,9 +87,17 @@ bool request_board::answer(client_answer& a, uint64_t now_us) {
   return is_small;
 }
 
+uint64_t request_board::give_up_us(const row& x) const {
+  // The requests in flight may be waiting out a stall.
+  return x.deadline_us
+         + (gate_->is_held(*x.op)
+              ? core::request_hold_us - core::max_stall_ms * 1000
+              : 0);
+}
+
 void request_board::conclude(row& x, client_answer& a, uint64_t now_us) {
   if (a.code == errc::overloaded && !a.maybe_written
-      && queue_.retry(x, x.id, now_us / 1000, x.deadline_us / 1000))
+      && queue_.retry(x, x.id, now_us / 1000, give_up_us(x) / 1000))
     return;
   a.verb = x.op->verb();
   // Nothing can be there.

@@ -50,12 +50,14 @@ private:
     std::optional<client_op> op;
     answer_to done;
     uint64_t trace = 0;
-    /// Nothing is sent after this.
+    /// Nothing is sent after this, unless the request is held.
     uint64_t deadline_us = 0;
     bool is_in_flight = false;
     request_reservation held;
   };
 
+  /// The time after which the request is not sent.
+  uint64_t give_up_us(const row& x) const;
   /// Completes the request, unless it can be retried.
   void conclude(row& x, client_answer& a, uint64_t now_us);
 

@@ -30,8 +30,12 @@ void blocked_clients::run(redis_call& call, const key_group& keys) {
   auto id = call.client.id;
   auto may_wait
     = call.connection == nullptr || !call.connection->has_ended_input;
-  blocking_command command{id, scope_of(host_, call.client).keyspace, keys,
-                           call.spec, std::move(call.arguments)};
+  blocking_command command{id,
+                           scope_of(host_, call.client).keyspace,
+                           keys,
+                           call.spec,
+                           std::move(call.arguments),
+                           holds_requests(call.client)};
   clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});
   host_.workers().call<core::reply>(
     port_workers::first,

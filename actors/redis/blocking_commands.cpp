@@ -1,6 +1,7 @@
 #include "covey/actors/redis/blocking_commands.hpp"
 
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -38,7 +39,7 @@ void blocking_commands::run(blocking_command command, bool may_wait,
 void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
   for (auto id : ids) {
     const auto& x = waiters_.at(id);
-    keyspace_client{host_, {x.keyspace, {}}}.call_blocking(
+    keyspace_client{host_, {x.keyspace, {}, x.is_held}}.call_blocking(
       {x.keys, {x.line}, x.spec->writes}, static_cast<uint32_t>(id),
       [this, id](client_answer& a) {
         complete(id, a);
@@ -49,7 +50,9 @@ void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
 void blocking_commands::complete(waiter_id id, client_answer& response) {
   auto& x = waiters_.at(id);
   if (response.code == errc::leased && x.blocked.keys.empty()
-      && now_ms_() >= x.began_ms + max_first_attempt_ms)
+      && now_ms_()
+           >= x.began_ms
+                + (x.is_held ? core::request_hold_ms : max_first_attempt_ms))
     response = error_response(errc::locked,
                               "a transaction has kept the keys locked; retry");
   if (response.code == errc::leased)

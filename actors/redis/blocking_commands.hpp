@@ -14,6 +14,8 @@ struct blocking_command {
   key_group keys;
   const core::command_spec* spec = nullptr;
   std::vector<std::string> line;
+  /// As in `client_op`.
+  bool is_held = false;
 };
 
 /// An attempt that finds nothing asks the leader to report the next change of

@@ -150,7 +150,8 @@ bool serves_no_database(redis_host& host) {
 
 void hello(redis_call& call) {
   // node-redis looks for other nodes only while its handshakes fail.
-  if (serves_no_database(call.host))
+  if (!call.host.failover().waits_out_stall(call.client)
+      && serves_no_database(call.host))
     return disconnect(call);
   const auto& xs = call.arguments;
   hello_options options{call.client.protocol, call.client.name};

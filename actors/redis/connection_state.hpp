@@ -53,6 +53,10 @@ struct connection_state : connection_flags,
   /// By redis_host::now_us: the connection's start, and its last command's.
   uint64_t opened_us = 0;
   uint64_t active_us = 0;
+  /// When a command has last ended.
+  uint64_t answered_us = 0;
+  /// Of the command that is being parsed, or that waits to start.
+  size_t parsed_bytes = 0;
   std::string_view last_command;
 };
 

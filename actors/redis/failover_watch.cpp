@@ -5,6 +5,7 @@
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/actors/redis/slot_map.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 
 #include <algorithm>
 
@@ -17,6 +18,17 @@ constexpr uint64_t first_majority_us = 10'000'000;
 constexpr uint64_t reconnection_us = 500'000;
 /// Lets health checks and operators ask a node that is cut off.
 constexpr uint64_t min_connection_us = 1'000'000;
+/// A client that has had a reply within this time may be sending its next
+/// command.
+constexpr uint64_t min_silence_us = 1'000'000;
+
+/// Whether a new connection could take the place of this one: it has no
+/// unanswered or partly received command, and no MULTI or WATCH.
+bool is_at_rest(const redis_session& x) {
+  const auto& state = x.state();
+  return x.is_idle() && x.input_bytes() == 0 && state.parsed_bytes == 0
+         && !state.multi.is_open() && state.watched.size() == 0;
+}
 
 } // namespace
 
@@ -71,6 +83,12 @@ void failover_watch::tick() {
     announce_master();
 }
 
+bool failover_watch::waits_out_stall(const redis_client& client) const {
+  return holds_requests(client) && !client.is_on_sentinel_port
+         && host_.now_us()
+              < trusted_until_us_.value_or(0) + core::request_hold_us;
+}
+
 bool failover_watch::tolerates_minority(const redis_client& client) const {
   uint64_t limit_ms = staleness_limit_ms(host_, client);
   return limit_ms != 0
@@ -86,9 +104,15 @@ void failover_watch::close_connections() {
     auto& verdict = leaves[state.client.database];
     if (!verdict)
       verdict = must_leave(host_, state.client.database);
-    if (*verdict && !state.closing
-        && now_us >= state.opened_us + min_connection_us
-        && !tolerates_minority(state.client))
+    if (!*verdict || state.closing
+        || now_us < state.opened_us + min_connection_us
+        || tolerates_minority(state.client))
+      continue;
+    // Closing an idle connection sends its client to Sentinel or a proxy. A
+    // client that has come back has no other node, and only a few retries.
+    if (!waits_out_stall(state.client)
+        || (state.opened_us <= *trusted_until_us_ && is_at_rest(*session)
+            && now_us >= state.answered_us + min_silence_us))
       closed.push_back(session->shared_from_this());
   }
   for (const auto& session : closed)
@@ -98,13 +122,29 @@ void failover_watch::close_connections() {
 void failover_watch::follow_role() {
   auto is_replica = sentinel_master(host_) != host_.self()
                     || covey::is_in_minority(reachable_from(host_));
-  if (std::exchange(is_replica_, is_replica) == is_replica)
-    return;
+  if (std::exchange(is_replica_, is_replica) != is_replica)
+    role_changed_us_ = host_.now_us();
   // Clients read the role when they connect, so Sentinel does the same.
+  if (role_changed_us_)
+    close_outdated_connections();
+}
+
+void failover_watch::close_outdated_connections() {
+  auto is_overdue = host_.now_us() >= *role_changed_us_ + core::request_hold_us;
+  auto has_spared = false;
   std::vector<std::shared_ptr<port_session>> closed;
-  for (const auto& [id, session] : host_.sessions())
-    if (!session->state().client.is_on_sentinel_port)
+  for (const auto& [id, session] : host_.sessions()) {
+    const auto& state = session->state();
+    if (state.client.is_on_sentinel_port || state.closing
+        || state.opened_us > *role_changed_us_)
+      continue;
+    if (is_overdue || !holds_requests(state.client) || is_at_rest(*session))
       closed.push_back(session->shared_from_this());
+    else
+      has_spared = true;
+  }
+  if (!has_spared)
+    role_changed_us_.reset();
   for (const auto& session : closed)
     session->drain();
 }

@@ -18,6 +18,9 @@ public:
   bool is_in_minority() const {
     return is_in_minority_;
   }
+  /// Whether the client is served as if the node were in the majority: the
+  /// other nodes may only be stalled, so its requests wait for them.
+  bool waits_out_stall(const redis_client& client) const;
   /// Whether the client's reads may still be served, although they are stale by
   /// the time that the node has spent in the minority.
   bool tolerates_minority(const redis_client& client) const;
@@ -39,6 +42,8 @@ private:
   void close_connections();
   void announce_master();
   void follow_role();
+  /// Closes the connections that have seen the node's previous role.
+  void close_outdated_connections();
 
   redis_host& host_;
   /// A start or a pause of this node looks like a partition until this time.
@@ -48,6 +53,8 @@ private:
   /// The address and port of the master, if any client has subscriptions.
   std::string master_;
   bool is_replica_ = false;
+  /// Set while connections from before that change of role are open.
+  std::optional<uint64_t> role_changed_us_;
 };
 
 /// Judges the keyspace's partitions by their real voters, where those are

@@ -224,7 +224,7 @@ void keys(redis_call& call) {
 /// Returns false, and leaves `done` alone, if the database has no partitions.
 bool run_on_partitions(redis_host& host, const redis_client& client,
                        const char* command, bool writes, reply_to& done) {
-  auto keyspace = keyspace_of(host, client.database);
+  auto keyspace = keyspace_of(host, client.database, holds_requests(client));
   if (!keyspace.is_linearizable())
     return false;
   auto slots = own_slots(host, client);

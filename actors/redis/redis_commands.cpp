@@ -337,7 +337,8 @@ reply needs_linearizable(const core::command_spec& spec) {
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
-  keyspace_scope result{host.keyspace_id_of(client.database), client.level};
+  keyspace_scope result{host.keyspace_id_of(client.database), client.level,
+                        holds_requests(client)};
   // A command ends in the keyspaces for which its rights were checked, even if
   // a database has got another keyspace since.
   if (client.rights && &client.rights->databases() != &host.databases()) {
@@ -353,8 +354,8 @@ keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
   return result;
 }
 
-keyspace_client keyspace_of(redis_host& host, size_t database) {
-  return {host, {host.keyspace_id_of(database), {}}};
+keyspace_client keyspace_of(redis_host& host, size_t database, bool is_held) {
+  return {host, {host.keyspace_id_of(database), {}, is_held}};
 }
 
 } // namespace covey::redis

@@ -62,7 +62,13 @@ struct redis_request {
 };
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client);
-keyspace_client keyspace_of(redis_host& host, size_t database);
+keyspace_client keyspace_of(redis_host& host, size_t database,
+                            bool is_held = false);
+/// Whether the client's requests wait out a stall. A client of the cluster port
+/// tries other nodes instead, and nobody waits for the port's own commands.
+inline bool holds_requests(const redis_client& client) {
+  return !client.is_on_cluster_port && client.id != 0;
+}
 
 /// A running command. Its handler must call `done`, now or later.
 struct redis_call {

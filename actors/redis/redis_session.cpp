@@ -131,7 +131,8 @@ port_session::input_state redis_session::state_of_input() const {
 
 size_t redis_session::protocol_bytes() const {
   constexpr size_t watched_key_bytes = 1 << 10;
-  return parsed_bytes_ + state_->multi.bytes() + state_->client.name.size()
+  return state_->parsed_bytes + state_->multi.bytes()
+         + state_->client.name.size()
          + state_->watched.size() * watched_key_bytes;
 }
 
@@ -186,7 +187,7 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
     auto rest = input.view();
     auto found = parser_.next(rest);
     input.consume(input.size() - rest.size());
-    parsed_bytes_ = parser_.memory_bytes();
+    state_->parsed_bytes = parser_.memory_bytes();
     if (found == outcome::more)
       return false;
     if (found == outcome::command) {
@@ -194,7 +195,7 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
       return is_holding_ = true;
     }
     auto xs = std::exchange(parser_.arguments, {});
-    parsed_bytes_ = 0;
+    state_->parsed_bytes = 0;
     state_->multi.abort();
     state_->closing = found == outcome::error;
     if (!xs.empty())
@@ -222,7 +223,7 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
     send_early_replies(replies);
   if (auto verb = verb_of(spec))
     ++activity().requests[static_cast<size_t>(*verb)];
-  auto bytes = std::exchange(parsed_bytes_, 0);
+  auto bytes = std::exchange(state_->parsed_bytes, 0);
   auto& command = host_.slots().commands.take(host_);
   command.session = weak_from_this();
   command.replies_early
@@ -270,6 +271,7 @@ std::optional<reply> redis_session::intercept(const redis_request& request,
       return reject(error);
   // Some clients look for other nodes only after a lost connection.
   if (spec.keys.first != 0 && host_.failover().is_in_minority()
+      && !host_.failover().waits_out_stall(client)
       && !(may_be_stale(host_, *state_, spec)
            && host_.failover().tolerates_minority(client))
       && must_leave(host_, database)) {
@@ -336,6 +338,7 @@ void redis_session::end_command(running_command& command, const reply& x,
                                 std::optional<std::string_view> text,
                                 uint64_t now_us) {
   auto number = command.number;
+  state_->answered_us = now_us;
   // A queued command counts as a part of its EXEC.
   if (!command.started.is_queued || x.is_error()) {
     auto cost = cost_of(command, x, now_us);

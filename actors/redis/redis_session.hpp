@@ -90,8 +90,6 @@ private:
   const core::command_spec& multi_ = *redis_commands().find("multi");
   core::resp_parser::limits limits_;
   core::resp_parser parser_;
-  /// Of the command that is being parsed, or is in `held_`.
-  size_t parsed_bytes_ = 0;
   /// Read and not started yet, or else only memory for the next command.
   redis_request held_;
   bool is_holding_ = false;

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/batch_router.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/core/raft/group_state.hpp"
 
 #include <algorithm>
@@ -97,6 +98,8 @@ void batch_router::on_leader(const partition_id& partition, member_index leader,
   if (term > r.term || r.leader != leader)
     for (auto& l : r.lanes)
       l.sent_ms = l.replica ? l.sent_ms : 0;
+  if (!r.leader && now_ms >= r.since_ms + options_.resend_ms)
+    return_blocking(r);
   r.leader = leader;
   r.term = term;
   r.since_ms = now_ms;
@@ -110,14 +113,30 @@ void batch_router::on_busy(const partition_id& partition, uint64_t now_ms) {
   }
 }
 
+void batch_router::defer_to_caller(const routed_request& x) {
+  completions_.push_back({x.ticket,
+                          routed_completion::kind::done,
+                          false,
+                          {operation_status::deferred, {}, {}, {}}});
+}
+
+void batch_router::return_blocking(route& r) {
+  auto must_return = [](const routed_request& x) {
+    return x.is_held && needs_caller(x);
+  };
+  auto& queue = r.queues[static_cast<size_t>(traffic::write)];
+  for (const auto& x : queue)
+    if (must_return(x))
+      defer_to_caller(x);
+  queue.erase(std::remove_if(queue.begin(), queue.end(), must_return),
+              queue.end());
+}
+
 void batch_router::unpark(route& r) {
   for (; !r.parked.empty(); r.parked.pop_back()) {
     auto& x = r.parked.back();
     if (needs_caller(x))
-      completions_.push_back({x.ticket,
-                              routed_completion::kind::done,
-                              false,
-                              {operation_status::deferred, {}, {}, {}}});
+      defer_to_caller(x);
     else
       r.queue_for(x).push_front(std::move(x));
   }
@@ -232,11 +251,13 @@ void batch_router::on_response(member_index from, const batch_response& x,
 }
 
 void batch_router::fail(route& r, routed_completion::kind why,
-                        uint64_t before_ms, uint64_t stale_before_ms) {
+                        const cutoffs& before) {
   auto expire = [&](routed_request& x, bool was_sent) {
     auto extended_ms
       = std::min(r.patient_until_ms, x.deadline_ms + options_.max_overdue_ms);
-    auto limit_ms = x.may_be_stale ? stale_before_ms : before_ms;
+    auto limit_ms = x.may_be_stale ? before.stale_ms
+                    : x.is_held    ? before.held_ms
+                                   : before.usual_ms;
     if (has_completed(x) || x.deadline_ms >= limit_ms
         || (x.is_patient && extended_ms >= limit_ms))
       return;
@@ -265,8 +286,10 @@ bool batch_router::supervise(const partition_id& partition, route& r,
                              uint64_t now_ms) {
   using kind = routed_completion::kind;
   auto has_no_leader = is_leaderless(r, now_ms);
+  auto is_outage = !r.leader && now_ms >= r.since_ms + request_hold_ms;
   fail(r, r.leader ? kind::timed_out : kind::no_leader,
-       has_no_leader ? UINT64_MAX : now_ms, now_ms);
+       {has_no_leader ? UINT64_MAX : now_ms, is_outage ? UINT64_MAX : now_ms,
+        now_ms});
   auto resend_ms = options_.resend_ms + 4 * round_trip_ms_;
   auto is_busy = !std::all_of(r.queues.begin(), r.queues.end(),
                               std::mem_fn(&std::deque<routed_request>::empty));
@@ -293,6 +316,8 @@ bool batch_router::supervise(const partition_id& partition, route& r,
   // A refounded partition may continue with a lower term.
   if (has_no_leader)
     r.term = 0;
+  if (is_busy)
+    r.last_request_ms = now_ms;
   auto searches
     = !r.leader && now_ms < r.last_request_ms + search_after_request_ms;
   if (is_slow || searches)
@@ -342,8 +367,8 @@ void batch_router::forget_instances(
       ++i;
       continue;
     }
-    fail(i->second, routed_completion::kind::keyspace_replaced, UINT64_MAX,
-         UINT64_MAX);
+    fail(i->second, routed_completion::kind::keyspace_replaced,
+         {UINT64_MAX, UINT64_MAX, UINT64_MAX});
     active_.erase(i->first);
     ready_.erase(i->first);
     i = routes_.erase(i);

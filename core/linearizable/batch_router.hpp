@@ -33,6 +33,9 @@ struct routed_request {
   bool awaits_log = false;
   /// The router sets it once a nearby replica has failed to serve a stale read.
   bool has_left_replica = false;
+  /// The request waits for a leader until its deadline, or until the partition
+  /// has had none for `request_hold_ms`.
+  bool is_held = false;
 };
 
 struct routed_completion {
@@ -65,7 +68,8 @@ struct router_options {
   uint64_t probe_after_ms = 150;
   /// A batch is sent again after this wait, and a silent leader is forgotten.
   uint64_t resend_ms = 1000;
-  /// Requests fail once the partition has had no leader for this long.
+  /// Requests that are not held fail once the partition has had no leader for
+  /// this long.
   uint64_t leaderless_ms = 2000;
   /// A patient request waits this long after the leader was last busy, which
   /// leaves time for the commit, but at most `max_overdue_ms` past its
@@ -179,18 +183,27 @@ private:
     std::deque<routed_request>& queue_for(const routed_request& x);
   };
 
+  /// Requests fail if their deadline is before the time for their kind.
+  struct cutoffs {
+    uint64_t usual_ms;
+    uint64_t held_ms;
+    uint64_t stale_ms;
+  };
+
   void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
   void probe(const partition_id& partition);
   void finish(route& r, lane& l, const batch_response& response);
   void unpark(route& r);
+  /// Returns the held blocking operations that were never sent to their
+  /// callers, whose clients may have left during the search for a leader.
+  void return_blocking(route& r);
+  /// Makes the caller decide whether to repeat the operation.
+  void defer_to_caller(const routed_request& x);
   static void requeue(route& r, lane& l, size_t first);
   /// Queues the stale reads of the lane for a second nearby replica, or after
   /// that for the leader.
   static void abandon_replica(route& r, lane& l, uint64_t now_ms);
-  /// Fails the requests whose deadline is before `before_ms`, or for stale
-  /// reads before `stale_before_ms`.
-  void fail(route& r, routed_completion::kind why, uint64_t before_ms,
-            uint64_t stale_before_ms);
+  void fail(route& r, routed_completion::kind why, const cutoffs& before);
   bool is_leaderless(const route& r, uint64_t now_ms) const {
     return !r.leader
            && now_ms

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/linearizable/request_hold.hpp"
+
 #include <cstdint>
 #include <utility>
 
@@ -22,11 +24,14 @@ public:
   bool is_check_due(uint64_t now_us) const {
     return now_us >= checked_us_ + check_period_us;
   }
-  void check(uint64_t now_us, bool can_serve) {
+  /// `holds_requests`: the keyspace's requests wait out a stall, so the
+  /// connections stay open for as long.
+  void check(uint64_t now_us, bool can_serve, bool holds_requests = false) {
     // A pause of this node ends its links, and so looks like a partition.
     auto was_paused = now_us > std::exchange(checked_us_, now_us) + pause_us;
     if (can_serve || (was_paused && !is_out_of_service_))
-      tolerated_until_us_ = now_us + reconnection_us;
+      tolerated_until_us_
+        = now_us + (holds_requests ? request_hold_us : reconnection_us);
     is_out_of_service_ = now_us > tolerated_until_us_;
   }
   /// As of the last check.

@@ -71,6 +71,7 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   if (!out)
     return nullptr;
   out->rejection = "ERROR Too many open connections\r\n";
+  out->holds_requests = true;
   out->connections = &node_counters::memcached_clients;
   constexpr auto overhead = memcached::protocol::envelope_bytes;
   memcached_limits limits{out->max_clients,

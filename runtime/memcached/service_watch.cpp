@@ -32,7 +32,8 @@ bool service_watch::can_serve() const {
 bool service_watch::is_out_of_service() {
   auto was_out = timer_.is_out_of_service();
   if (auto now_us = node_.wall_us(); timer_.is_check_due(now_us))
-    timer_.check(now_us, can_serve());
+    timer_.check(now_us, can_serve(),
+                 has_leaders(host_, core::keyspace_id(keyspace_)));
   auto is_out = timer_.is_out_of_service();
   if (is_out == was_out || node_.worker.index != 0)
     return is_out;

@@ -76,6 +76,7 @@ void basic_port_state::ask(client_op&& op, answer_to done) {
     if (auto* write = op.find<client_write>())
       write->begin_by_us = timeout_at_us;
   }
+  op.is_held = config_->holds_requests;
   broker_->ask(std::move(op), std::move(done));
 }
 

@@ -40,6 +40,8 @@ struct basic_port_config : port_config {
   std::string core::port_keyspaces::*keyspace = nullptr;
   /// What a client gets if the port has `max_clients` connections.
   std::string rejection;
+  /// The port's requests wait out a stall; see `client_op::is_held`.
+  bool holds_requests = false;
   /// Gets the number of connections.
   worker_state::counter connections = nullptr;
   worker_latencies latencies;

@@ -57,17 +57,20 @@ export async function scenario(first, second, third) {
 }
 
 export async function work(url, concurrency = 1) {
-  const run = async (job) => void writeSync(1, `ran ${job.data.n}\n`);
+  const run = async (job) => {
+    if (job.data.seconds) await sleep(1000 * job.data.seconds);
+    writeSync(1, `ran ${job.data.n}\n`);
+  };
   await new Worker("numbered", run, { ...at(url), concurrency: Number(concurrency), autorun: false })
     .on("error", (error) => console.error(`${error}`))
     .run();
 }
 
-export async function enqueue(url, first, end) {
+export async function enqueue(url, first, end, seconds = 0) {
   const queue = new Queue("numbered", at(url)).on("error", (error) => console.error(`${error}`));
   for (let n = Number(first); n < Number(end); ) {
     try {
-      await queue.add("job", { n });
+      await queue.add("job", { n, seconds: Number(seconds) });
       writeSync(1, `acknowledged ${n++}\n`);
     } catch (error) {
       console.error(`${error}`);

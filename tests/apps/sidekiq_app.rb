@@ -10,7 +10,10 @@ Redis.silence_deprecations = true if defined?(Redis) && Redis.respond_to?(:silen
 class Numbered
   include Sidekiq::Worker
 
-  def perform(number) = $stdout.write("ran #{number}\n")
+  def perform(number, seconds = 0)
+    sleep seconds
+    $stdout.write("ran #{number}\n")
+  end
 end
 
 class Record
@@ -54,10 +57,10 @@ def work(url, concurrency = nil)
   exec({ "REDIS_URL" => url }, "sidekiq", "--require", File.expand_path(__FILE__), "-q", "urgent", "-q", "default", *options)
 end
 
-def enqueue(url, first, last)
+def enqueue(url, first, last, seconds = 0)
   ENV["REDIS_URL"] = url
   (first.to_i...last.to_i).each do |number|
-    Numbered.perform_async(number)
+    Numbered.perform_async(number, seconds.to_f)
     $stdout.write("acknowledged #{number}\n")
   rescue StandardError => e
     warn e.message

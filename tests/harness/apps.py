@@ -4,7 +4,8 @@ An application takes an action and its arguments. It connects only to the URLs i
 
   scenario URL...        asserts results, and exits with 0 if they hold
   work URL [THREADS]     job queues only: runs jobs, and prints "ran N" for each numbered job
-  enqueue URL FIRST END  job queues only: retries each job until it can print "acknowledged N"
+  enqueue URL FIRST END  job queues only: retries each job until it can print "acknowledged N".
+                         Sidekiq and BullMQ also take the number of seconds that each job lasts.
 
 A writer takes KEY MODE PORT..., where MODE is proxy, sentinel or cluster. It appends numbers to
 the list KEY for ever, and prints "acknowledged N", "error reply: ..." or "no reply: ..." for each.

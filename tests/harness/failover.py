@@ -41,17 +41,14 @@ def running_haproxy(settings: dict[str, str]) -> Iterator[None]:
             process.kill()
 
 
-class FailoverCluster(Cluster):
-    """One linearizable database. Clients can still reach a node that is cut off."""
+class DatabaseCluster(Cluster):
+    """Three nodes with one linearizable database, a Redis port and an HTTP port."""
 
     def __init__(self, **keyspace: object) -> None:
         super().__init__(3, {"default": {"policy": "linearizable", **keyspace}})
         self.ports = with_redis(self)
-        self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
         for node in self:
-            self.links.listen(node.name, True)
             node.knobs["http.port"] = PORT_POOL.take()
-            node.environment = self.links.environment(node.name, self.links.flows)
 
     def leader_first(self) -> list[Any]:
         """The nodes, once the database has three current replicas."""
@@ -71,6 +68,17 @@ class FailoverCluster(Cluster):
                 return int(response.status)
         except urllib.error.HTTPError as error:
             return error.code
+
+
+class FailoverCluster(DatabaseCluster):
+    """Its nodes can be cut off from each other, and clients can still reach them."""
+
+    def __init__(self, **keyspace: object) -> None:
+        super().__init__(**keyspace)
+        self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
+        for node in self:
+            self.links.listen(node.name, True)
+            node.environment = self.links.environment(node.name, self.links.flows)
 
     def fault(self, kind: str, node: Any) -> tuple[Action, Action]:
         """How to cause a fault, and how to repair it."""

@@ -22,7 +22,8 @@ uint64_t function_lease_us(const redis_host& host) {
 void call_function_store(redis_host& host, uint32_t keyspace,
                          std::vector<std::string> line, reply_to done) {
   const auto& spec = *redis_commands().find(line.front());
-  keyspace_client store{host, {keyspace, {}}};
+  // Held, because the clients of all ports share the reads of a catalog.
+  keyspace_client store{host, {keyspace, {}, true}};
   auto keys = store.group_keys();
   keys.add(core::function_catalog_key);
   line.emplace(line.begin() + 1, core::function_catalog_key);

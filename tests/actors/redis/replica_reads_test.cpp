@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/slot_map.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -49,6 +50,13 @@ struct fixture : test::session_fixture {
   void advance_ms(uint64_t ms) {
     host.clock_us += ms * 1000;
     host.failover().tick();
+  }
+  void stay_cut_off(uint64_t ms) {
+    advance_ms(100);
+    advance_ms(100);
+    host.is_cut_off = true;
+    for (uint64_t i = 0; i < ms / 100; ++i)
+      advance_ms(100);
   }
 
   core::epoch epoch = core::test::make_epoch();
@@ -123,15 +131,58 @@ CAF_TEST(an MGET across partitions reads each key nearby) {
 CAF_TEST(a node in the minority keeps a stale reader until the limit) {
   auto writer = connect();
   run("READONLY");
-  advance_ms(100);
-  advance_ms(100);
-  host.is_cut_off = true;
-  for (int i = 0; i < 40; ++i)
-    advance_ms(100);
+  stay_cut_off(4000);
   CAF_CHECK(writer->ends());
   CAF_CHECK(may_be_stale("GET a"));
   CAF_CHECK(!session->ends());
   advance_ms(2000);
+  CAF_CHECK(session->ends());
+}
+
+CAF_TEST(a stall closes only the connections that are at rest) {
+  std::vector<std::shared_ptr<redis::redis_session>> busy;
+  for (const auto* input :
+       {"INCR a\r\n", "BLPOP a 0\r\n", "MULTI\r\n", "*2\r\n$3\r\nGET\r\n"})
+    busy.emplace_back(connect())->feed(input);
+  stay_cut_off(core::max_stall_ms);
+  CAF_CHECK(session->ends());
+  for (const auto& x : busy)
+    CAF_CHECK(!x->state().closing);
+  stay_cut_off(core::request_hold_ms - core::max_stall_ms + 1000);
+  for (const auto& x : busy)
+    CAF_CHECK(x->state().closing);
+}
+
+CAF_TEST(
+  a client that connects during a stall is held unless it has other nodes) {
+  stay_cut_off(2000);
+  session = connect();
+  CAF_CHECK(says("HELLO", "standalone"));
+  stay_cut_off(5000);
+  send("GET a");
+  CAF_CHECK(host.pending.at(0).op.is_held);
+  replies();
+  CAF_CHECK(!session->state().closing);
+  run("SENTINEL MASTERS");
+  CAF_CHECK(session->ends());
+  session = connect();
+  session->client().is_on_cluster_port = true;
+  send("GET a");
+  CAF_CHECK(host.pending.empty() && session->ends());
+}
+
+CAF_TEST(a change of role closes a connection after its last command) {
+  host.failover().has_one_master = true;
+  host.known_roles[0] = {host.self(), {3, {0, 1, 3}}};
+  auto idle = connect();
+  advance_ms(100);
+  run("MULTI");
+  CAF_CHECK(!idle->ends());
+  host.known_roles[0].leader = core::member_index{3};
+  advance_ms(100);
+  CAF_CHECK(idle->ends());
+  CAF_CHECK_EQUAL(run("DISCARD"), "+OK");
+  advance_ms(100);
   CAF_CHECK(session->ends());
 }
 

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.batch_router
 
 #include "covey/core/linearizable/batch_router.hpp"
+#include "covey/core/linearizable/request_hold.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -29,6 +30,24 @@ struct fixture {
     x.may_be_stale = may_be_stale;
     x.is_bulk = is_bulk;
     router.submit(partition, std::move(x), now_ms);
+  }
+  void hold(std::string operation = "x") {
+    routed_request x{
+      ++tickets, true, now_ms + request_hold_ms, {{}, std::move(operation)}};
+    x.is_held = true;
+    router.submit(partition, std::move(x), now_ms);
+  }
+  /// Ticks without a response. Returns the tickets that have completed.
+  std::vector<uint64_t> stall(uint64_t duration_ms) {
+    for (auto end_ms = now_ms + duration_ms; now_ms < end_ms;) {
+      now_ms += 50;
+      router.tick(now_ms);
+      has_probed = !router.take_batches(now_ms).empty();
+    }
+    std::vector<uint64_t> result;
+    for (const auto& x : router.take_completions())
+      result.push_back(x.ticket);
+    return result;
   }
   /// Without the batches that ask who leads.
   std::vector<sent_batch> take() {
@@ -70,6 +89,8 @@ struct fixture {
   uint64_t now_ms = 1000;
   uint64_t tickets = 0;
   uint64_t numbers = 0;
+  /// In the last tick of `stall`.
+  bool has_probed = false;
   std::optional<member_index> second_neighbour;
   batch_router router{
     {},
@@ -177,6 +198,53 @@ CAF_TEST(stale reads need no leader) {
   respond(stale, kind::executed, {operation_status::ok});
   CAF_CHECK(router.take_completions().at(0).what
             == routed_completion::kind::done);
+}
+
+CAF_TEST(a held request outlasts a stall and keeps its batch number) {
+  hold();
+  submit(true);
+  auto first = take_one();
+  CAF_CHECK_EQUAL(stall(request_hold_ms - 100), std::vector<uint64_t>{2});
+  CAF_CHECK(has_probed);
+  router.on_leader(partition, neighbour, 2, now_ms);
+  auto again = take_one();
+  CAF_CHECK(again.first == neighbour
+            && again.second.number == first.second.number);
+  respond(again, kind::executed, {operation_status::ok, operation_status::ok});
+  auto done = router.take_completions();
+  CAF_REQUIRE_EQUAL(done.size(), 1U);
+  CAF_CHECK(done[0].ticket == 1
+            && done[0].what == routed_completion::kind::done);
+}
+
+CAF_TEST(
+  once an outage has outlasted the hold time held requests fail at once) {
+  router.peer_lost(leader, {}, now_ms);
+  hold();
+  CAF_CHECK(stall(request_hold_ms - 50).empty());
+  CAF_CHECK_EQUAL(stall(100), std::vector<uint64_t>{1});
+  hold();
+  CAF_CHECK_EQUAL(stall(50), std::vector<uint64_t>{2});
+}
+
+CAF_TEST(after a stall only its caller sends a blocking operation) {
+  auto pop = encode_operation(
+    command_list{command_mode::blocking, {}, {{"brpop", "k", "0"}}});
+  for (uint64_t duration_ms : {100U, 5000U}) {
+    router.peer_lost(leader, {}, now_ms);
+    hold(pop);
+    hold();
+    CAF_CHECK(stall(duration_ms).empty());
+    router.on_leader(partition, leader, 1, now_ms);
+    auto returned = router.take_completions();
+    auto sent = take_one();
+    CAF_REQUIRE_EQUAL(returned.size(), duration_ms == 100 ? 0U : 1U);
+    CAF_CHECK_EQUAL(sent.second.items.size(), 2 - returned.size());
+    for (const auto& x : returned)
+      CAF_CHECK(x.result.status == operation_status::deferred);
+    respond(sent, kind::executed, {operation_status::ok, operation_status::ok});
+    router.take_completions();
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -19,11 +19,12 @@ struct fixture {
   bool run(uint64_t duration_us, bool can_serve) {
     for (auto end_us = now_us + duration_us; now_us < end_us;) {
       now_us += step_us;
-      timer.check(now_us, can_serve);
+      timer.check(now_us, can_serve, holds_requests);
     }
     return timer.is_out_of_service();
   }
 
+  bool holds_requests = false;
   uint64_t now_us = 1;
   outage_timer timer{now_us};
 };
@@ -44,6 +45,13 @@ CAF_TEST(only a lasting outage closes the port and its end opens it at once) {
   }
   CAF_CHECK(run(step_us, false));
   CAF_CHECK(!run(step_us, true));
+}
+
+CAF_TEST(the port stays open for as long as it holds requests) {
+  holds_requests = true;
+  run(step_us, true);
+  CAF_CHECK(!run(covey::core::request_hold_us, false));
+  CAF_CHECK(run(step_us, false));
 }
 
 CAF_TEST(a pause neither begins nor ends an outage) {

@@ -304,8 +304,8 @@ class LeadersTest(LinearizableCase):
         stopped = self.cluster["n2"], self.cluster["n3"]
         for node in stopped:
             node.kill()
-        # A write that reaches a leader before it steps down has an unknown outcome.
-        wait_until(lambda: "CLUSTERDOWN" in reply_text(client, "GET", "a"), 20, "no leader")
+        # The first request is held. Later ones fail at once, before they are sent to any node.
+        wait_until(lambda: "CLUSTERDOWN" in reply_text(client, "GET", "a"), WAIT_SECONDS, "errors")
         self.assertEqual(client.cluster("info")["cluster_slots_fail"], "16384")
         for command in ("GET", "a"), ("INCR", "a"), ("WATCH", "a"), ("DBSIZE",), ("FLUSHDB",):
             self.assertRegex(reply_text(client, *command), "^CLUSTERDOWN .*majority")
