@@ -24,14 +24,14 @@ covey_crash_test(power_loss 6)
 covey_crash_test(control 2)
 covey_crash_test(lsm_kill 5)
 covey_crash_test(lsm_power_loss 5)
-covey_crash_test(first_start 20)
+covey_crash_test(first_start 12)
 covey_crash_test(periodic_kill 5)
 covey_crash_test(periodic_power_loss 5)
-covey_crash_test(runs_kill 5)
-covey_crash_test(runs_power_loss 6)
-covey_crash_test(runs_periodic_power_loss 5)
-covey_crash_test(runs_first_start 12)
-set(many_starts storage.crash.first_start storage.crash.runs_first_start)
+covey_crash_test(btree_kill 5)
+covey_crash_test(btree_power_loss 6)
+covey_crash_test(btree_periodic_power_loss 5)
+covey_crash_test(btree_first_start 20)
+set(many_starts storage.crash.first_start storage.crash.btree_first_start)
 
 # Crashes at the first and last call of each kind. With COVEY_EVERY_CRASH_POINT=1, at all.
 foreach(scenario flush merge recovery healing erasure from_btree from_lsm)
@@ -55,8 +55,8 @@ get_directory_property(tests TESTS)
 # The preloaded library stands before the sanitizer's.
 set_tests_properties(${tests} PROPERTIES LABELS "process;storage" TIMEOUT 300
   ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
-# With this seed, periodic_power_loss cuts the power in the middle of a table's creation. Without
-# COVEY_SEED, the programs draw a seed.
+# With this seed, btree_periodic_power_loss cuts the power in the middle of a table's creation.
+# Without COVEY_SEED, the programs draw a seed.
 set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT COVEY_SEED=4009927869)
 # These die at a given write or sync, however long it takes, so they need no real disk. Smaller
 # log files mean fewer writes of zeros.

@@ -31,7 +31,7 @@ constexpr const char* usage
     "  periodic_kill        fsync switched off, kill -9: nothing lost\n"
     "  periodic_power_loss  fsync switched off: a prefix survives and opens\n"
     "  first_start          loss of power while the directory is made\n"
-    "The store has B-trees, unless MODE starts with lsm_ or runs_.\n";
+    "The store has sorted runs, unless MODE starts with btree_ or lsm_.\n";
 
 /// File system calls (or, without the disk model, milliseconds) in which a
 /// writer opens its store.
@@ -48,7 +48,7 @@ struct mode {
   bool may_lose = false;
   /// Every round starts with no directory and ends while it is being made.
   bool first_start = false;
-  table_type type = table_type::btree;
+  table_type type = table_type::runs;
 };
 
 std::vector<mode> all_modes() {
@@ -70,7 +70,7 @@ std::vector<mode> all_modes() {
   result[5].power_loss = true;
   result[5].first_start = true;
   for (size_t i = 0, count = result.size(); i < count; ++i)
-    for (auto type : {table_type::lsm, table_type::runs}) {
+    for (auto type : {table_type::btree, table_type::lsm}) {
       auto x = result[i];
       x.name = to_string(type) + ("_" + x.name);
       x.type = type;

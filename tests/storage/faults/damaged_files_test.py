@@ -14,11 +14,13 @@ from fault_case import ROWS, FaultCase, main
 class DamagedFiles(FaultCase):
     """A store killed after flushes, then damaged."""
 
+    defaults = ["memtable_kb=1024"]
     # With and without writes since the checkpoint.
-    written_table = "data.0.wt"
-    idle_table = "data.1.wt"
-    unreadable = "cannot be opened"
-    lost = "(acknowledged writes are missing|cannot be opened)"
+    written_table = "run.0.1.wt"
+    idle_table = "log.1.1.wt"
+    unreadable = "cannot (be opened|recover)"
+    # A shortened log may name files that were removed later.
+    lost = "(acknowledged writes are missing|cannot be opened|cannot recover|is missing)"
 
     @classmethod
     def setUpClass(cls):
@@ -49,6 +51,7 @@ class DamagedFiles(FaultCase):
 
     def settle(self, store):
         """Waits for the store's background work."""
+        self.wait_for(store, "memtable_flushes", 2)
 
     def path(self, name):
         return os.path.join(self.directory, name)
@@ -192,7 +195,12 @@ class DamagedFiles(FaultCase):
 
     def test_truncated_table(self):
         os.truncate(self.path(self.written_table), 4096)
-        self.damaged(self.unreadable)
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), "damaged")
+        store.finish()
+
+    def test_missing_written_table(self):
+        self.check_missing(self.written_table)
 
     def test_missing_chunk_of_an_lsm_tree(self):
         shutil.rmtree(self.directory)
@@ -241,27 +249,19 @@ class DamagedFiles(FaultCase):
         store.finish()
 
 
-class DamagedRuns(DamagedFiles):
-    """The same with sorted runs, of which some were written since the checkpoint."""
-
-    defaults = ["table_type=runs", "memtable_kb=1024"]
-    written_table = "run.0.1.wt"
-    idle_table = "log.1.1.wt"
-    unreadable = "cannot (be opened|recover)"
-    # A shortened log may name files that were removed later.
-    lost = "(acknowledged writes are missing|cannot be opened|cannot recover|is missing)"
+class DamagedBTrees(DamagedFiles):
+    defaults = ["table_type=btree"]
+    written_table = "data.0.wt"
+    idle_table = "data.1.wt"
+    unreadable = "cannot be opened"
+    lost = "(acknowledged writes are missing|cannot be opened)"
 
     def settle(self, store):
-        self.wait_for(store, "memtable_flushes", 2)
+        pass
 
     def test_truncated_table(self):
         os.truncate(self.path(self.written_table), 4096)
-        store = self.open()
-        self.assertEqual(store.ask("count 0"), "damaged")
-        store.finish()
-
-    def test_missing_segment(self):
-        self.check_missing(self.written_table)
+        self.damaged(self.unreadable)
 
 
 class PowerLossBetweenLogFiles(FaultCase):
@@ -292,7 +292,7 @@ class PowerLossBetweenLogFiles(FaultCase):
 
     def test_the_end_of_the_old_file_is_lost_and_recovery_is_interrupted(self):
         self.old_log.write_bytes(self.synced_log)
-        self.inject("write", errno.EIO, "data.0.wt")
+        self.inject("write", errno.EIO, "log.0.1.wt")
         self.untouched("passing", "failed to write", *self.defaults, fault=self.fault_file)
         self.assertEqual(self.open().ask("count 0"), "1")
 

@@ -17,7 +17,7 @@ ROW_BYTES = 4000
 
 
 class FailingCompaction(FaultCase):
-    defaults = ["table_type=runs", "shards=1", "memtable_kb=38"]
+    defaults = ["shards=1", "memtable_kb=38"]
 
     def faulty(self) -> Store:
         return self.open(fault=self.fault_file)

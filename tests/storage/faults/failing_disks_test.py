@@ -8,10 +8,11 @@ from fault_case import ROWS, FaultCase, Store, main
 
 
 class FailingDisks(FaultCase):
+    defaults = ["memtable_kb=3072"]
     # Has the first rows of shard 0.
-    table = "data.0.wt"
+    table = "run.0.1.wt"
     # Read at every start.
-    small_table = "data.0.wt"
+    small_table = "log.0.1.wt"
 
     def faulty(self, *options):
         return self.open(*options, fault=self.fault_file)
@@ -19,7 +20,11 @@ class FailingDisks(FaultCase):
     def store_rows(self):
         store = self.open()
         self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
+        self.settle(store)
         store.finish()
+
+    def settle(self, store):
+        self.wait_for(store, "segments")
 
     def test_a_failed_sync_of_the_log_ends_the_process(self):
         store = self.faulty()
@@ -116,34 +121,11 @@ class FailingDisks(FaultCase):
 
     def test_a_damaged_page(self):
         self.damage_all_pages()
-        store = Store(self.directory)
-        # Its root page may be read by the opening itself.
-        if store.greeting == "opened":
-            self.assertIsNone(store.ask("count 0"))
-            self.panics(store, f"{self.table}|checksum")
-        else:
-            self.assertEqual(store.wait(), 1)
-            self.assertRegex(store.greeting, self.table.removesuffix(".wt"))
-
-
-class FailingDisksWithRuns(FailingDisks):
-    defaults = ["table_type=runs", "memtable_kb=3072"]
-    table = "run.0.1.wt"
-    small_table = "log.0.1.wt"
-
-    def store_rows(self):
-        store = self.open()
-        self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
-        self.wait_for(store, "segments")
-        store.finish()
-
-    def test_a_damaged_page(self):
-        self.damage_all_pages()
         store = self.open()
         self.assertEqual(store.ask("count 0"), "damaged")
         store.finish()
 
-    def test_an_unreadable_segment_at_the_start_proves_no_damage(self):
+    def test_an_unreadable_table_at_the_start_proves_no_damage(self):
         self.store_rows()
         for call in "read", "open":
             with self.subTest(call=call):
@@ -152,6 +134,25 @@ class FailingDisksWithRuns(FailingDisks):
         store = self.open()
         self.assertEqual(store.ask("count 0"), str(ROWS))
         store.finish()
+
+
+class FailingDisksWithBTrees(FailingDisks):
+    defaults = ["table_type=btree"]
+    table = small_table = "data.0.wt"
+
+    def settle(self, store):
+        pass
+
+    def test_a_damaged_page(self):
+        self.damage_all_pages()
+        store = Store(self.directory)
+        # Its root page may be read by the opening itself.
+        if store.greeting == "opened":
+            self.assertIsNone(store.ask("count 0"))
+            self.panics(store, f"{self.table}|checksum")
+        else:
+            self.assertEqual(store.wait(), 1)
+            self.assertRegex(store.greeting, self.table.removesuffix(".wt"))
 
 
 if __name__ == "__main__":

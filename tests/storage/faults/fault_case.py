@@ -117,8 +117,8 @@ class Store:
 
 
 class FaultCase(unittest.TestCase):
-    # What `open` passes before its own options.
-    defaults = ["table_type=btree"]
+    # What `open` passes before its own options. The store has sorted runs.
+    defaults: list[str] = []
 
     def setUp(self):
         self.place = tempfile.mkdtemp(prefix="covey-faults-")

@@ -10,7 +10,7 @@ from fault_case import FaultCase, Store, main
 
 
 class FullDisks(FaultCase):
-    cache_sizes = [32, 128, 256]
+    cache_sizes = [256]
 
     def fill_until_refused(self, store):
         """Puts in batches, looking at the disk as a node does."""
@@ -85,10 +85,9 @@ class FullDisks(FaultCase):
 
     def leave_much_to_recover(self, store):
         """Changes more than 10 MB of pages after a checkpoint. Returns the number of rows."""
-        self.assertEqual(store.ask("put 0 500000 100"), "ok")
-        store.ask("checkpoint")
-        self.assertEqual(store.ask("touch 0 20 100"), "ok")
-        return 500000
+        # Almost a memtable.
+        self.assertEqual(store.ask("put 0 2000 10000"), "ok")
+        return 2000
 
     def test_a_start_that_does_not_fit_says_what_it_needs(self):
         disk = os.path.join(self.place, "disk")
@@ -174,7 +173,20 @@ class FullDisks(FaultCase):
                        fault=self.fault_file)
 
 
+class FullDisksWithBTrees(FullDisks):
+    defaults = ["table_type=btree"]
+    cache_sizes = [32, 128, 256]
+
+    def leave_much_to_recover(self, store):
+        self.assertEqual(store.ask("put 0 500000 100"), "ok")
+        store.ask("checkpoint")
+        self.assertEqual(store.ask("touch 0 20 100"), "ok")
+        return 500000
+
+
 class PaddedPages(FaultCase):
+    defaults = ["table_type=btree"]
+
     def test_the_reserve_covers_the_padding_of_changed_pages(self):
         """A value of just over 4 KB takes 8 KB on disk."""
         store = self.open("min_free_mb=32", "cache_mb=1024", "checkpoint_interval_s=600",
@@ -189,15 +201,7 @@ class PaddedPages(FaultCase):
         store.finish()
 
 
-class FullDisksWithRuns(FullDisks):
-    defaults = ["table_type=runs"]
-    cache_sizes = [256]
-
-    def leave_much_to_recover(self, store):
-        # Almost a memtable.
-        self.assertEqual(store.ask("put 0 2000 10000"), "ok")
-        return 2000
-
+class RoomOnFullDisks(FaultCase):
     def test_a_start_without_room_for_the_next_log_file_says_so(self):
         """Recovery fits, and one of WiredTiger's own threads then finds the disk full."""
         os.mkdir(self.directory)

@@ -10,6 +10,8 @@ NOBODY = 65534
 
 
 class Refusals(FaultCase):
+    defaults = ["memtable_kb=1024"]
+
     def test_a_second_process_is_told_who_has_the_directory(self):
         store = self.open()
         self.untouched("mend", f"in use by process {store.process.pid}")
@@ -82,13 +84,13 @@ class Refusals(FaultCase):
         self.assertEqual(store.ask("count 0"), "4000")
         store.finish()
 
-
-class RefusalsWithRuns(Refusals):
-    defaults = ["table_type=runs", "memtable_kb=1024"]
-
     def test_sorted_runs_cannot_become_b_trees(self):
-        self.open().finish()
+        self.open("table_type=runs").finish()
         self.untouched("mend", "storage.table-type is btree, but .* runs", "table_type=btree")
+
+
+class RefusalsWithBTrees(Refusals):
+    defaults = ["table_type=btree"]
 
 
 if __name__ == "__main__":
