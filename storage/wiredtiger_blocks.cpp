@@ -24,6 +24,11 @@ constexpr size_t block_data_at = 40;
 constexpr unsigned block_flag_checksums_data = 1;
 constexpr size_t checked_header_bytes = 64;
 
+// A record of the log begins with its length, and is padded.
+constexpr size_t log_record_checksum_at = 4;
+constexpr size_t log_record_data_at = 16;
+constexpr size_t log_record_alignment = 128;
+
 constexpr uint32_t descriptor_magic = 120897;
 constexpr uint64_t extent_list_magic = 71002;
 constexpr uint8_t checkpoint_version = 1;
@@ -146,6 +151,37 @@ decode_free_list(std::string block, const block_address& address) {
       return result;
     result.push_back(next);
   }
+}
+
+std::optional<uint64_t> end_of_log_records(std::string_view file,
+                                           uint64_t offset) {
+  while (offset + log_record_alignment <= file.size()) {
+    uint64_t length = load_u32(file.data() + offset);
+    if (length == 0)
+      break;
+    offset += (length + log_record_alignment - 1) / log_record_alignment
+              * log_record_alignment;
+  }
+  if (offset > file.size()
+      || file.find_first_not_of('\0', offset) != std::string_view::npos)
+    return std::nullopt;
+  return offset;
+}
+
+std::optional<uint64_t> stated_end_of_previous_log(std::string_view file) {
+  if (file.size() < 2 * log_record_alignment)
+    return std::nullopt;
+  std::string record{file.substr(log_record_alignment, log_record_alignment)};
+  core::byte_reader in{std::string_view{record}.substr(log_record_data_at)};
+  if (!has_checksum(record.data(), record.size(), log_record_checksum_at)
+      || read_packed(in) != WT_LOGREC_SYSTEM
+      || read_packed(in) != WT_LOGOP_PREV_LSN)
+    return std::nullopt;
+  // The size of the operation and the number of the file come first.
+  read_packed(in);
+  read_packed(in);
+  auto offset = read_packed(in);
+  return in.ok() && offset != 0 ? std::optional{offset} : std::nullopt;
 }
 
 } // namespace covey::storage

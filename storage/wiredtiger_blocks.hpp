@@ -11,8 +11,9 @@
 
 namespace covey::storage {
 
-/// The error of a read from a segment whose block has a wrong checksum or lies
-/// beyond the end of the file. It is neither an errno value nor WiredTiger's.
+/// The error of a read from a segment whose block has a wrong checksum, is not
+/// the one that its parent names, or lies beyond the end of the file. It is
+/// neither an errno value nor WiredTiger's.
 inline constexpr int bad_block_error = -32001;
 /// The same for rows whose `damage_state` is `lost`.
 inline constexpr int lost_block_error = -32002;
@@ -45,5 +46,13 @@ std::optional<block_address> find_free_list(std::string_view checkpoint,
 /// include the list's own block.
 std::optional<std::vector<file_extent>>
 decode_free_list(std::string block, const block_address& address);
+
+/// Where the records from `offset` on end in a file of WiredTiger's log.
+/// Nothing unless only zeros follow. Checksums are not verified.
+std::optional<uint64_t> end_of_log_records(std::string_view file,
+                                           uint64_t offset);
+/// Where the previous file ended when this one was begun. Nothing if the file
+/// does not tell, as the first file of a process never does.
+std::optional<uint64_t> stated_end_of_previous_log(std::string_view file);
 
 } // namespace covey::storage

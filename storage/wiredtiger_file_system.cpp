@@ -1,6 +1,7 @@
 #include "covey/storage/wiredtiger_file_system.hpp"
 
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/wiredtiger_log_gap.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -18,10 +19,6 @@
 namespace covey::storage {
 
 namespace {
-
-/// A file of WiredTiger's log begins with a header and a record that tells
-/// where the previous file ends. Recovery fails if it cannot read both.
-constexpr wt_off_t min_log_file_bytes = 256;
 
 thread_local wiredtiger_file_system* offered_file_system = nullptr;
 
@@ -157,7 +154,7 @@ int truncate_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t size) {
   auto guard = file.is_tree ? file.owner->written.lock()
                             : std::unique_lock<std::mutex>{};
   if (is_log_file(file.path))
-    size = std::max(size, min_log_file_bytes);
+    size = std::max<wt_off_t>(size, min_log_file_bytes);
   int code = retry_call([&] {
     return ::ftruncate(file.descriptor, size);
   });
