@@ -2,6 +2,7 @@
 
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/wiredtiger_block_watch.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 
 #include <cerrno>
@@ -129,6 +130,12 @@ failure no_room_to_start(const std::string& what, uint64_t free,
 
 } // namespace
 
+std::string damage_mark_path(const wiredtiger_options& options,
+                             std::string_view segment_name) {
+  return options.directory + "/" + damage_file + "."
+         + std::string{segment_name};
+}
+
 std::unique_ptr<wiredtiger_connection>
 wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
   std::unique_ptr<wiredtiger_connection> result{
@@ -141,6 +148,11 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
                   connection_config(options), &result->connection_, *result);
   if (code == 0) {
     result->file_system.is_log_open = true;
+    if (!block_watch::prepare(result->connection_))
+      result->log("this WiredTiger library is not the supported version 3.2.1, "
+                  "so a misplaced block will cost a restart and the repair of "
+                  "its whole segment",
+                  false);
     // Only other programs read that file, so its damage does not matter.
     if (auto path = options.directory + "/WiredTiger.basecfg";
         !file_exists(path)) {
@@ -269,9 +281,13 @@ void wiredtiger_connection::record_damage() const {
   // The lock also keeps two dying threads from writing at once.
   std::lock_guard<std::mutex> lock{mutex_};
   failure error;
-  if (options_.remembers_damage && proves_damage(complaint_code_, complaint_)
-      && !replace_file(options_.directory + "/" + damage_file,
-                       complaint_ + '\n', error))
+  auto path = panicked_segment_.empty()
+                ? options_.directory + "/" + damage_file
+                : damage_mark_path(options_, panicked_segment_);
+  if (options_.remembers_damage
+      && (!panicked_segment_.empty()
+          || proves_damage(complaint_code_, complaint_))
+      && !replace_file(path, complaint_ + '\n', error))
     log("the damage cannot be recorded: " + error.text, true);
 }
 
@@ -327,18 +343,44 @@ failure wiredtiger_connection::explain(const std::string& what,
 
 int wiredtiger_connection::on_error(WT_EVENT_HANDLER* handler, WT_SESSION*,
                                     int code, const char* message) {
-  // The file system has reported a bad block. The dump of any other bad block
-  // has users' values in it.
-  if (code != bad_block_error
-      && std::string_view{message}.find("}: (chunk ") == std::string_view::npos)
-    reinterpret_cast<event_handler*>(handler)->owner->complain(
-      code, strip_prefix(message));
+  auto& owner = *reinterpret_cast<event_handler*>(handler)->owner;
+  auto line = strip_prefix(message);
+  // The reader of a segment reports a bad block. The dump of any other bad
+  // block has users' values in it.
+  if (code == bad_block_error || line.find("}: (chunk ") != std::string::npos)
+    return 0;
+  const auto* watch = block_watch::reading();
+  if (watch != nullptr && line.find(watch->file_name()) != std::string::npos)
+    owner.complain_of_segment(code, line, watch->file_name());
+  else
+    owner.complain(code, line);
   return 0;
+}
+
+void wiredtiger_connection::complain_of_segment(int code,
+                                                const std::string& line,
+                                                const std::string& name) {
+  if (code != WT_PANIC) {
+    // The call fails, and its caller repairs or reports the damage.
+    if (code != 0 && code != WT_ERROR)
+      complain(code, line);
+    return;
+  }
+  {
+    std::lock_guard<std::mutex> lock{mutex_};
+    panicked_segment_ = name;
+    complaint_ = line;
+  }
+  panicked_ = true;
+  die("panicked while it read " + name
+      + ", whose rows will be fetched from another replica after a restart");
 }
 
 void wiredtiger_connection::complain(int code, const std::string& line) {
   if (code == bad_block_error)
-    return log(line + "; its rows will be fetched from another replica", true);
+    return log(options_.directory + "/" + line
+                 + "; its rows will be fetched from another replica",
+               true);
   // Recovery gets over some damage, such as a torn log, and reports the rest.
   if (options_.failures
       && (is_io_error(code) || (serving_ && proves_damage(code, line))))

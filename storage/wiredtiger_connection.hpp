@@ -18,6 +18,10 @@ namespace covey::storage {
 /// Exit code of a process whose engine panicked (EX_SOFTWARE).
 inline constexpr int panic_exit_code = 70;
 
+/// The file that a process leaves if it has panicked while it read the segment.
+std::string damage_mark_path(const wiredtiger_options& options,
+                             std::string_view segment_name);
+
 /// Owns a WT_CONNECTION and listens to its events. Shared by the engine's
 /// sessions, which use it from their own threads.
 class wiredtiger_connection {
@@ -88,7 +92,11 @@ private:
   static int on_message(WT_EVENT_HANDLER* handler, WT_SESSION*,
                         const char* message);
   void complain(int code, const std::string& line);
-  /// Writes `damage_file` if the last complaint proves damage.
+  /// For a message that names the segment which this thread is reading.
+  void complain_of_segment(int code, const std::string& line,
+                           const std::string& name);
+  /// Marks `panicked_segment_`, or else writes `damage_file` if the last
+  /// complaint proves damage.
   void record_damage() const;
 
   wiredtiger_options options_;
@@ -105,6 +113,8 @@ private:
   std::string complaint_;
   /// What WiredTiger gave as its reason, 0 if nothing.
   int complaint_code_ = 0;
+  /// The name of the segment that has caused the panic, if any has.
+  std::string panicked_segment_;
 };
 
 } // namespace covey::storage

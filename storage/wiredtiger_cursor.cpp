@@ -58,8 +58,8 @@ bool wiredtiger_cursor::moved(int code) {
     code = cursor_->get_key(cursor_, &key_);
   if (code == 0)
     code = cursor_->get_value(cursor_, &value_);
-  if (code != WT_NOTFOUND)
-    error_ = code;
+  if (code != 0 && code != WT_NOTFOUND)
+    error_ = block_watch::translate(code);
   return code == 0;
 }
 

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/storage/wiredtiger_block_watch.hpp"
+
 #include <wiredtiger.h>
 
 #include <string>
@@ -36,13 +38,13 @@ inline int seek(WT_CURSOR* cursor, std::string_view from) {
 /// a cursor that stays open it does not prevent dropping the file.
 ///
 /// The first error is kept, and later calls then return false. WT_NOTFOUND is
-/// no error.
+/// no error. A cursor that reads a segment needs a `block_watch`.
 class wiredtiger_cursor {
 public:
   wiredtiger_cursor(WT_SESSION* session, const std::string& uri,
                     const char* config = nullptr)
-    : error_(
-      session->open_cursor(session, uri.c_str(), nullptr, config, &cursor_)) {}
+    : error_(block_watch::translate(
+      session->open_cursor(session, uri.c_str(), nullptr, config, &cursor_))) {}
   ~wiredtiger_cursor() {
     close();
   }

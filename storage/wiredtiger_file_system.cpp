@@ -1,6 +1,7 @@
 #include "covey/storage/wiredtiger_file_system.hpp"
 
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/wiredtiger_block_watch.hpp"
 #include "covey/storage/wiredtiger_log_gap.hpp"
 
 #include <algorithm>
@@ -30,7 +31,6 @@ struct open_file : WT_FILE_HANDLE {
   bool checks_blocks = false;
   bool is_tree = false;
   bool is_directory = false;
-  std::atomic<bool> has_reported_damage{false};
 };
 
 wiredtiger_file_system& owner_of(WT_FILE_SYSTEM* x) {
@@ -99,27 +99,24 @@ int sync_parent(const wiredtiger_file_system& owner, const std::string& path) {
   return panic_unless_synced(owner, code, directory, "directory-sync");
 }
 
-int report_bad_block(open_file& file, wt_off_t offset) {
-  if (!file.has_reported_damage.exchange(true))
-    file.owner->report(bad_block_error, file.path
-                                          + " has a damaged block at offset "
-                                          + std::to_string(offset));
-  return bad_block_error;
-}
-
 std::string describe_bytes(size_t size, wt_off_t offset) {
   return std::to_string(size) + " bytes at offset " + std::to_string(offset);
 }
 
-int read_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t offset,
+int read_handle(WT_FILE_HANDLE* handle, WT_SESSION* session, wt_off_t offset,
                 size_t size, void* buffer) {
   auto& file = file_of(handle);
+  if (!file.checks_blocks)
+    block_watch::note_other_read();
+  else if (!block_watch::admit_read(session, static_cast<uint64_t>(offset),
+                                    size, file.owner->report))
+    return bad_block_error;
   auto* bytes = static_cast<char*>(buffer);
   for (size_t done = 0; done < size;) {
     auto at = offset + static_cast<wt_off_t>(done);
     auto count = ::pread(file.descriptor, bytes + done, size - done, at);
     if (count == 0 && file.checks_blocks)
-      return report_bad_block(file, offset);
+      return bad_block_error;
     if (count <= 0) {
       int code = count == 0 ? WT_ERROR : errno;
       return report_call(*file.owner, code, file.path,
@@ -131,7 +128,7 @@ int read_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t offset,
   return !file.checks_blocks
              || is_intact_block(bytes, size, static_cast<uint64_t>(offset))
            ? 0
-           : report_bad_block(file, offset);
+           : bad_block_error;
 }
 
 int write_handle(WT_FILE_HANDLE* handle, WT_SESSION*, wt_off_t offset,
@@ -255,6 +252,11 @@ int open_handle(WT_FILE_SYSTEM* system, WT_SESSION*, const char* path,
   *out = nullptr;
   auto file = make_handle(owner, path, type == WT_FS_OPEN_FILE_TYPE_DATA);
   file->is_directory = type == WT_FS_OPEN_FILE_TYPE_DIRECTORY;
+  // WiredTiger opens a directory once: after it has locked the store, and
+  // before it reads the log.
+  if (std::string failed_path; file->is_directory && !owner.is_log_open)
+    if (int code = end_log_at_gap(path, failed_path); code != 0)
+      return report_call(owner, code, failed_path, "file-check");
   int code = retry_call([&] {
     return file->descriptor = ::open(path, open_flags(type, flags), 0666);
   });

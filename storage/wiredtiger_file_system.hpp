@@ -17,10 +17,10 @@ namespace covey::storage {
 /// file system, with three additions:
 ///
 /// - WiredTiger panics at a wrong checksum, but passes on an error of its file
-///   system. The blocks of the partitions' segments are therefore checked here
-///   first, and a read of a bad one returns `bad_block_error`.
+///   system. The blocks of segments are therefore checked here first, and a
+///   read of a bad one returns `bad_block_error`. See also `block_watch`.
 /// - Writes to B-tree files are noted in `written`.
-/// - It closes three gaps in WiredTiger's protection against power loss, which
+/// - It closes four gaps in WiredTiger's protection against power loss, which
 ///   docs/internals/design/storage.md describes.
 class wiredtiger_file_system : public WT_FILE_SYSTEM {
 public:

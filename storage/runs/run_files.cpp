@@ -1,5 +1,6 @@
 #include "covey/storage/runs/run_files.hpp"
 
+#include "covey/storage/file_system.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_metadata.hpp"
@@ -44,6 +45,17 @@ void shrink_unlinked(int file) {
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
 }
 
+std::string mark_of_segment(const wiredtiger_options& options,
+                            const std::string& uri) {
+  return damage_mark_path(options, uri.substr(uri.find(':') + 1));
+}
+
+void remove_damage_mark(const wiredtiger_options& options,
+                        const std::string& uri) {
+  if (auto path = mark_of_segment(options, uri); file_exists(path))
+    ::unlink(path.c_str());
+}
+
 int drop_file(WT_SESSION* session, const wiredtiger_options& options,
               const std::string& uri) {
   auto path
@@ -57,6 +69,8 @@ int drop_file(WT_SESSION* session, const wiredtiger_options& options,
     shrink_unlinked(file);
     ::close(file);
   }
+  if (code == 0)
+    remove_damage_mark(options, uri);
   return code;
 }
 
@@ -79,6 +93,11 @@ std::string path_of(const wiredtiger_options& options, const std::string& uri) {
   return options.directory + "/" + uri.substr(file_scheme.size());
 }
 
+bool is_marked_damaged(const wiredtiger_options& options,
+                       const std::string& uri) {
+  return options.remembers_damage && file_exists(mark_of_segment(options, uri));
+}
+
 int create_log(file_creator& files, WT_SESSION* session,
                const std::string& uri) {
   int code = files.create(
@@ -92,6 +111,8 @@ int create_log(file_creator& files, WT_SESSION* session,
 
 int create_segment(file_creator& files, WT_SESSION* session,
                    const wiredtiger_options& options, const std::string& uri) {
+  // A crash may have left the mark of an earlier segment with this name.
+  remove_damage_mark(options, uri);
   // Blocks exceed leaf_value_max, so WiredTiger reads each with one checksummed
   // pread and caches only the leaf pages, which are the index of the blocks.
   // Untruncated keys lead a search directly to the right leaf.

@@ -24,6 +24,10 @@ std::string log_uri(table_id table, uint64_t number);
 /// The path of a "file:" URI.
 std::string path_of(const wiredtiger_options& options, const std::string& uri);
 
+/// Whether an earlier process has panicked while it read the segment.
+bool is_marked_damaged(const wiredtiger_options& options,
+                       const std::string& uri);
+
 /// Creates a commit log table unless it exists.
 int create_log(file_creator& files, WT_SESSION* session,
                const std::string& uri);

@@ -103,9 +103,11 @@ private:
         auto uri = segment_uri(table_, info.id);
         if (known_.count(uri) == 0)
           return missing(uri);
-        if (int code = segment::open(session_.handle(), table_, info,
-                                     runs.files[info.id]);
-            code != 0)
+        if (is_marked_damaged(options_, uri))
+          runs.files[info.id] = segment::unreadable(table_, info);
+        else if (int code = segment::open(session_.handle(), table_, info,
+                                          runs.files[info.id]);
+                 code != 0)
           return check(uri, code);
         used_.insert(uri);
       }

@@ -34,35 +34,41 @@ int error_or_damage(const wiredtiger_cursor& cursor) {
 
 } // namespace
 
+segment::segment(table_id table, const core::runs::segment_info& info)
+  : uri_(segment_uri(table, info.id)), first_key_(info.first_key),
+    last_key_(info.last_key), is_unconverted_(info.is_unconverted()),
+    hot_blocks_(holds_records(table) ? nullptr
+                                     : std::make_unique<hot_blocks>()) {}
+
 int segment::open(WT_SESSION* session, table_id table,
                   const core::runs::segment_info& info,
                   std::shared_ptr<const segment>& out) {
-  auto result = std::make_shared<segment>();
-  result->uri_ = segment_uri(table, info.id);
-  result->first_key_ = info.first_key;
-  result->last_key_ = info.last_key;
-  result->is_unconverted_ = info.is_unconverted();
+  auto result = std::make_shared<segment>(table, info);
+  block_watch watch{result->uri_};
   wiredtiger_cursor cursor{session, result->uri_};
   if (cursor.error() == bad_block_error)
     result->damage_.add(info.first_key, info.last_key + '\0');
   if (!info.is_unconverted() && cursor.find(summary_key))
     result->summary_ = core::runs::segment_summary::decode(cursor.value());
-  if (cursor.error() != 0 && cursor.error() != bad_block_error)
+  if (cursor.error() == bad_block_error)
+    watch.report_damage();
+  else if (cursor.error() != 0)
     return cursor.error();
-  if (!info.is_unconverted() && !result->summary_ && cursor.error() == 0)
+  else if (!info.is_unconverted() && !result->summary_)
     return WT_TRY_SALVAGE;
-  if (!holds_records(table))
-    result->hot_blocks_ = std::make_unique<hot_blocks>();
   out = std::move(result);
   return 0;
 }
 
+std::shared_ptr<const segment>
+segment::unreadable(table_id table, const core::runs::segment_info& info) {
+  auto result = std::make_shared<segment>(table, info);
+  result->damage_.add(info.first_key, info.last_key + '\0');
+  return result;
+}
+
 void segment::locate_damage(WT_SESSION* session, std::string_view key) const {
-  const std::vector<std::string> none;
-  damage_search search{session, uri_, first_key_, last_key_,
-                       summary_ ? summary_->samples() : none};
-  if (auto found = search.run(key))
-    damage_.add(found->first, found->second);
+  damage_search{session, uri_, first_key_, last_key_, damage_}.run(key);
 }
 
 int segment::check_read(WT_SESSION* session, std::string_view key,
@@ -83,6 +89,7 @@ int segment::visit_block(WT_SESSION* session, std::string_view key,
     use(rest);
     return 0;
   }
+  block_watch watch{uri_};
   wiredtiger_cursor cursor{session, uri_};
   if (!seek_block(cursor, key))
     return error_or_damage(cursor);
@@ -121,7 +128,10 @@ int segment::get(WT_SESSION* session, std::string_view key, presence& found,
       value.assign(row.value);
     }
   });
-  return check_read(session, key, code);
+  code = check_read(session, key, code);
+  // The key may lie between a readable block and the damaged one.
+  auto range = code == bad_block_error ? damage_.at(key) : std::nullopt;
+  return range ? error_in(*range) : code;
 }
 
 int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
@@ -138,6 +148,7 @@ int segment::read_blocks(WT_SESSION* session, std::string_view from,
     return visit_block(session, from, [&rows](std::string_view found) {
       rows.assign(found);
     });
+  block_watch watch{uri_};
   wiredtiger_cursor cursor{session, uri_};
   if (!seek_block(cursor, from))
     return error_or_damage(cursor);
@@ -156,25 +167,45 @@ int segment::read_blocks(WT_SESSION* session, std::string_view from,
 int segment::read_before(WT_SESSION* session, std::string_view end,
                          std::string& rows) const {
   rows.clear();
-  wiredtiger_cursor cursor{session, uri_};
   if (is_unconverted_) {
+    wiredtiger_cursor cursor{session, uri_};
     if (seek_last_before(cursor, end))
       core::runs::append_row(rows, {cursor.key(), cursor.value()});
     return cursor.error();
   }
-  if (!seek_last_before(cursor, block_key_prefix + std::string{end})) {
-    if (cursor.error() != bad_block_error)
-      return error_or_damage(cursor);
-    cursor.close();
-    locate_damage(session, end);
-    return damage_.before(end) ? bad_block_error : EIO;
-  }
+  int code = read_block_before(session, end, rows);
+  if (code != bad_block_error)
+    return code;
+  // The damaged block may be the one that begins at `end`.
+  auto last = key_before(std::string{end});
+  return check_read(session, last,
+                    read_block_before(session, last + '\0', rows));
+}
+
+int segment::read_block_before(WT_SESSION* session, std::string_view end,
+                               std::string& rows) const {
+  block_watch watch{uri_};
+  wiredtiger_cursor cursor{session, uri_};
+  if (!seek_last_before(cursor, block_key_prefix + std::string{end}))
+    return error_or_damage(cursor);
   auto block = cursor.value();
   auto rest = block;
   if (!skip_to(rest, end))
     return WT_TRY_SALVAGE;
   rows.assign(block.substr(0, block.size() - rest.size()));
   return 0;
+}
+
+std::optional<core::runs::key_digest>
+segment::read_key_digest(WT_SESSION* session) const {
+  // A segment that has caused a panic has no summary, and must stay closed.
+  if (!summary_)
+    return std::nullopt;
+  block_watch watch{uri_};
+  wiredtiger_cursor cursor{session, uri_};
+  return cursor.find(key_digest_key)
+           ? core::runs::key_digest::decode(cursor.value())
+           : std::nullopt;
 }
 
 int segment::read_unconverted(WT_SESSION* session, std::string_view from,

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/runs/key_digest.hpp"
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
 #include "covey/storage/engine.hpp"
@@ -25,10 +26,16 @@ enum class presence : uint8_t { absent, deleted, present };
 /// range to `damage`, and returns `bad_block_error`.
 class segment {
 public:
+  /// For the next two functions only.
+  segment(table_id table, const core::runs::segment_info& info);
+
   /// Opens the file and loads its summary.
   static int open(WT_SESSION* session, table_id table,
                   const core::runs::segment_info& info,
                   std::shared_ptr<const segment>& out);
+  /// Leaves the file closed, and counts all its keys as damaged.
+  static std::shared_ptr<const segment>
+  unreadable(table_id table, const core::runs::segment_info& info);
 
   const std::string& uri() const {
     return uri_;
@@ -66,12 +73,18 @@ public:
   int read_before(WT_SESSION* session, std::string_view end,
                   std::string& rows) const;
 
+  /// Nothing if it cannot be read, or release 0.6.0 has written the segment.
+  std::optional<core::runs::key_digest>
+  read_key_digest(WT_SESSION* session) const;
+
 private:
   /// Passes `use` the rows from `key` on of the first block that has any.
   template <class Use>
   int visit_block(WT_SESSION* session, std::string_view key, Use use) const;
   int read_blocks(WT_SESSION* session, std::string_view from, size_t bytes,
                   std::string& rows) const;
+  int read_block_before(WT_SESSION* session, std::string_view end,
+                        std::string& rows) const;
   /// Adds the damage at or next to `key`.
   void locate_damage(WT_SESSION* session, std::string_view key) const;
   /// Passes on the result of a read at `key`, once any damage there is known.

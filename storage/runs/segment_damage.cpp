@@ -79,18 +79,27 @@ void segment_damage::split_at(const std::string& key) {
   ranges_.insert(i, std::move(front));
 }
 
-void segment_damage::add(const std::string& from, const std::string& to) {
-  std::lock_guard<std::mutex> lock{mutex_};
-  split_at(from);
-  split_at(to);
+void segment_damage::replace(damaged_range x) {
+  split_at(x.from);
+  split_at(x.to);
   auto first_at = [this](const std::string& key) {
-    return std::find_if(ranges_.begin(), ranges_.end(), [&](const auto& x) {
-      return x.from >= key;
+    return std::find_if(ranges_.begin(), ranges_.end(), [&](const auto& y) {
+      return y.from >= key;
     });
   };
-  auto place = ranges_.erase(first_at(from), first_at(to));
-  ranges_.insert(place, {from, to, damage_state::found, ++last_damage_number});
+  auto place = ranges_.erase(first_at(x.from), first_at(x.to));
+  ranges_.insert(place, std::move(x));
   is_empty_ = false;
+}
+
+void segment_damage::add(const std::string& from, const std::string& to) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  replace({from, to, damage_state::found, ++last_damage_number});
+}
+
+void segment_damage::add_empty(const std::string& from, const std::string& to) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  replace({from, to, damage_state::repaired, 0});
 }
 
 void segment_damage::mark(const damaged_range& x) {

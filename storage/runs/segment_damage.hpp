@@ -37,10 +37,16 @@ public:
   std::vector<damaged_range> unrepaired(std::string_view from) const;
 
   void add(const std::string& from, const std::string& to);
+  /// Adds keys before a damaged block that the segment is known not to have.
+  /// They count as repaired, so that a read does not step from there into the
+  /// block.
+  void add_empty(const std::string& from, const std::string& to);
   /// As `session::mark_damage`.
   void mark(const damaged_range& x);
 
 private:
+  /// Replaces what is known about the keys of `x`. Requires the lock.
+  void replace(damaged_range x);
   /// Makes `key` the start of a range if it lies inside one.
   void split_at(const std::string& key);
 

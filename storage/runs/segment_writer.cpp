@@ -1,5 +1,6 @@
 #include "covey/storage/runs/segment_writer.hpp"
 
+#include "covey/core/base/hash.hpp"
 #include "covey/storage/runs/block_search.hpp"
 #include "covey/storage/runs/run_files.hpp"
 
@@ -75,6 +76,7 @@ int segment_writer::add(const core::runs::packed_row& row) {
   core::runs::append_row(block_, row);
   last_row_size_ = row.size();
   summary_.add(row);
+  keys_.toggle(core::hash64(row.key));
   info_.last_key = row.key;
   info_.bytes += row.size();
   info_.marker_bytes += row.deleted ? row.size() : 0;
@@ -101,7 +103,8 @@ int segment_writer::finish(std::optional<core::runs::segment_info>& out) {
   if (int code = write_block(); code != 0)
     return code;
   if (!cursor_->insert(end_of_blocks_key, {})
-      || !cursor_->insert(summary_key, summary_.finish().encode()))
+      || !cursor_->insert(summary_key, summary_.finish().encode())
+      || !cursor_->insert(key_digest_key, keys_.encode()))
     return cursor_->error();
   if (int code = cursor_->close(); code != 0)
     return code;

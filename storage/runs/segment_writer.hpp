@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/runs/key_digest.hpp"
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
@@ -53,6 +54,7 @@ private:
   uint64_t rows_ = 0;
   core::runs::segment_info info_;
   core::runs::segment_summary::builder summary_;
+  core::runs::key_digest keys_;
 };
 
 } // namespace covey::storage

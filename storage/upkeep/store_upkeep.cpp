@@ -123,6 +123,7 @@ bool store_upkeep::step() {
   record_.scrubbed_s = std::min(record_.scrubbed_s, now_s);
   record_.erased_s = std::min(record_.erased_s, now_s);
   auto has_read = scrubber_.step(session_.handle(), now_s);
+  losses_.step(session_.handle(), thread_.stopping());
   continue_erasure(now_s);
   publish_record();
   if (eraser_ && !has_read)

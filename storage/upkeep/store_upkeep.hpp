@@ -4,6 +4,7 @@
 
 #include "covey/storage/background_worker.hpp"
 #include "covey/storage/upkeep/eraser.hpp"
+#include "covey/storage/upkeep/loss_review.hpp"
 #include "covey/storage/upkeep/scrubber.hpp"
 
 #include <mutex>
@@ -45,6 +46,7 @@ private:
   upkeep_record record_;
   std::optional<upkeep_record> saved_;
   scrubber scrubber_{context_, record_};
+  loss_review losses_{context_};
   std::optional<eraser> eraser_;
 
   mutable std::mutex mutex_;

@@ -76,6 +76,26 @@ def find_in_files(node: Node, text: bytes, pattern: str = "*") -> list[tuple[Pat
     return found
 
 
+def blocks_of(path: Path) -> list[tuple[int, bytes]]:
+    """The offsets and bytes of a segment's blocks. Each has its size at offset 28."""
+    content, offset, blocks = path.read_bytes(), 4096, []
+    while offset < len(content):
+        size = int.from_bytes(content[offset + 28:offset + 32], "little")
+        blocks.append((offset, content[offset:offset + size]))
+        offset += size
+    return blocks
+
+
+def misplace_block(node: Node, text: bytes) -> None:
+    """Overwrites the block that has `text` with another of its file, like a misdirected write."""
+    path, _ = find_in_files(node, text, "run.*")[0]
+    blocks = blocks_of(path)
+    offset, old = next(x for x in blocks if text in x[1])
+    with path.open("r+b") as file:
+        file.seek(offset)
+        file.write(next(x for _, x in blocks if len(x) == len(old) and x != old))
+
+
 def damage_cold_key(node: Node, number: int) -> None:
     found = find_in_files(node, cold_value(number), "run.*")
     if not found:

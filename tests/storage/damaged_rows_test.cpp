@@ -5,6 +5,9 @@
 #include "covey/storage/partitions/upkeep_step.hpp"
 #include "covey/tests/storage/row_store_fixture.hpp"
 
+#include <wiredtiger.h>
+
+#include <cstring>
 #include <fstream>
 #include <random>
 
@@ -15,7 +18,60 @@ using namespace covey::storage::test;
 
 namespace {
 
+/// WiredTiger's types of pages.
+enum class block_kind : char { extents = 1, rows = 5, internal = 6, leaf = 7 };
+
+struct stored_block {
+  uint64_t offset = 0;
+  std::string bytes;
+};
+
+std::vector<stored_block> blocks_of(const std::string& path, block_kind kind) {
+  failure ignored;
+  auto file = read_file(path, ignored).value();
+  std::vector<stored_block> result;
+  uint32_t size = 0;
+  for (uint64_t at = 4096; at < file.size(); at += size) {
+    std::memcpy(&size, &file[at + 28], sizeof(size));
+    if (file[at + 24] == static_cast<char>(kind))
+      result.push_back({at, file.substr(at, size)});
+  }
+  return result;
+}
+
+/// Replaces the block with another version, whose own checksum is right.
+void make_stale(const std::string& path, stored_block x) {
+  ++x.bytes[8];
+  std::memset(&x.bytes[32], 0, sizeof(uint32_t));
+  auto checksum = wiredtiger_crc32c_func()(x.bytes.data(), x.bytes.size());
+  std::memcpy(&x.bytes[32], &checksum, sizeof(checksum));
+  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+  file.seekp(static_cast<std::streamoff>(x.offset));
+  CAF_REQUIRE((file << x.bytes).good());
+}
+
 struct fixture : row_store_fixture {
+  std::string largest_segment() const {
+    auto all = files("run.rows.");
+    return *std::max_element(all.begin(), all.end(), [](auto& x, auto& y) {
+      return std::filesystem::file_size(x) < std::filesystem::file_size(y);
+    });
+  }
+
+  /// The rows of the model that a get cannot read. None may be wrong.
+  std::vector<std::string> unreadable_rows() {
+    std::vector<std::string> result;
+    for (const auto& [name, wanted] : expected) {
+      std::string_view value;
+      auto found = writer->get(table, name, value);
+      if (is_damage(found))
+        result.push_back(name);
+      else
+        CAF_REQUIRE(found == status::ok && value == wanted);
+    }
+    return result;
+  }
+
   static void flip_bit(const std::string& path, uint64_t offset) {
     std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
     file.seekg(static_cast<std::streamoff>(offset));
@@ -140,6 +196,95 @@ CAF_TEST(a bad block fails only its rows and is replaced after its repair) {
     return !std::includes(now.begin(), now.end(), before.begin(), before.end());
   });
   open();
+  CAF_CHECK(has_all_rows());
+}
+
+CAF_TEST(a damaged range begins and ends exactly at its blocks) {
+  open_with_runs();
+  // One readable block lies between these two, and the next few are adjacent.
+  for (uint64_t row : {2000, 2010, 2100, 2105, 2110})
+    damage_row(key("k", row));
+  CAF_CHECK(!check_scan("a", "z", false));
+  auto first = store->damaged_rows(table).at(0);
+  CAF_CHECK(check_scan("a", first.from, false));
+  CAF_CHECK(check_scan("a", first.from, true));
+  auto failed = unreadable_rows();
+  CAF_CHECK_EQUAL(failed.size(), 25U);
+  CAF_CHECK_EQUAL(failed.at(0), first.from);
+  auto ranges = store->damaged_rows(table);
+  CAF_REQUIRE_EQUAL(ranges.size(), 3U);
+  CAF_CHECK(check_scan(ranges[0].to, ranges[1].from, true));
+  CAF_CHECK(check_scan(ranges[0].to, ranges[1].from, false));
+  for (const auto& x : ranges)
+    CAF_CHECK(expected.count(x.from) == 1 && expected.count(x.to) == 1);
+  repair_all();
+}
+
+CAF_TEST(a stale block of any kind costs only the rows below it) {
+  options.memtable_kb = 4096;
+  open_with_runs();
+  // Long keys give the index a level between its root and its leaves.
+  changes all;
+  for (uint64_t i = 0; i < 300; ++i)
+    all[key("l", i) + std::string(1500, 'l')] = std::string(2400, 'v');
+  commit(all);
+  flush();
+  close();
+  auto intact = directory / "intact";
+  std::filesystem::copy(options.directory, intact);
+  auto rows_lost_with = [&](const std::string& path, const stored_block& x) {
+    make_stale(path, x);
+    open();
+    auto count = unreadable_rows().size();
+    repair_all();
+    close();
+    std::filesystem::remove_all(options.directory);
+    std::filesystem::copy(intact, options.directory);
+    return count;
+  };
+  auto large = largest_segment();
+  auto rows = blocks_of(large, block_kind::rows);
+  CAF_CHECK_EQUAL(rows_lost_with(large, rows.front()), 5U);
+  // The summary.
+  CAF_CHECK_EQUAL(rows_lost_with(large, rows.back()), 0U);
+  auto count = rows_lost_with(large, blocks_of(large, block_kind::leaf).at(1));
+  CAF_CHECK(count > 5 && count < 2000);
+  auto deep = files_with(std::string(1500, 'l'), "run.rows.");
+  deep.pop_back();
+  auto internal = blocks_of(deep, block_kind::internal);
+  CAF_REQUIRE_GREATER(internal.size(), 1U);
+  count = rows_lost_with(deep, internal.front());
+  CAF_CHECK(count > 5 && count < 300);
+  // The file does not open without its root or its list of free extents.
+  CAF_CHECK_EQUAL(rows_lost_with(deep, internal.back()), 300U);
+  CAF_CHECK_LESS_OR_EQUAL(
+    rows_lost_with(deep, blocks_of(deep, block_kind::extents).back()), 300U);
+}
+
+CAF_TEST(a range stays lost until newer rows replace all that it had) {
+  open_with_runs();
+  fill("m", 100, std::string(700, 'v'));
+  flush();
+  damage_row(key("k", 2000));
+  damage_row(key("m", 50));
+  auto failed = unreadable_rows();
+  auto last = failed.back();
+  failed.pop_back();
+  changes known{{failed.front(), std::nullopt}, {last + "+", "new"}};
+  for (const auto& name : failed)
+    known.emplace(name, "supplied");
+  commit(known);
+  writer->mark_damage(table, {"a", "z", damage_state::lost, UINT64_MAX});
+  // The newer run is reviewed before the older one.
+  await([this] {
+    return figure("lost_ranges") < 2;
+  });
+  CAF_CHECK_EQUAL(figure("lost_ranges"), 1U);
+  CAF_CHECK(unreadable_rows() == std::vector{last});
+  commit({{last, "supplied"}});
+  await([this] {
+    return figure("damaged_ranges") == 0;
+  });
   CAF_CHECK(has_all_rows());
 }
 

@@ -9,6 +9,7 @@ import shutil
 from collections.abc import Callable
 
 from fault_case import FaultCase, Store, main
+from tests.harness.sorted_runs import blocks_of
 
 ROWS = 500
 DELETED = 50
@@ -24,7 +25,7 @@ def flip_bit(path: pathlib.Path, offset: int) -> None:
 class DamagedSegments(FaultCase):
     """Two runs and a commit log. The newer run deletes rows of the older one."""
 
-    defaults = ["table_type=runs", "shards=1"]
+    defaults = ["shards=1"]
 
     def setUp(self) -> None:
         super().setUp()
@@ -91,6 +92,35 @@ class DamagedSegments(FaultCase):
         store = self.open()
         self.assertIn("damaged", store.ask(f"get 0 {DELETED + 1}"))
         self.assertEqual(store.ask(f"get 0 {ROWS}"), "ok")
+
+    def test_a_misplaced_block(self) -> None:
+        blocks = blocks_of(self.segments[0])
+        offset, _ = next(x for x in blocks if b"key00000130" in x[1])
+        with self.segments[0].open("r+b") as file:
+            file.seek(offset)
+            file.write(blocks[0][1])
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), "damaged")
+        self.assertEqual(store.ask(f"get 0 {DELETED + 1} 100"), "ok")
+        store.finish()
+        self.assertIn(f"{self.segments[0].name} has a damaged block at offset {offset};",
+                      "".join(store.lines))
+        self.assertEqual(self.files("FAILING"), [])
+
+    def test_a_panic_in_a_segment_costs_only_that_segment(self) -> None:
+        # The leaf page gets an illegal type. This pattern of bits changes no CRC-32C.
+        pattern = (0x105EC76F1 << 7).to_bytes(5, "little")
+        content = bytearray(self.segments[0].read_bytes())
+        leaf = next(x for x in range(4096, len(content), 4096) if content[x + 24] == 7)
+        for i, bits in enumerate(pattern):
+            content[leaf + 20 + i] ^= bits
+        self.segments[0].write_bytes(content)
+        self.panics(Store(self.directory, *self.defaults), self.segments[0].name)
+        for _ in range(2):
+            store = self.open()
+            self.assertEqual(store.ask(f"get 0 {DELETED + 1}"), "damaged")
+            self.assertEqual(store.ask(f"get 0 300 {ROWS}"), "ok")
+            store.finish()
 
     def test_a_truncated_file(self) -> None:
         self.check_everywhere(os.truncate)
