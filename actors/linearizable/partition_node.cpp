@@ -357,8 +357,7 @@ repair_news partition_node::tick(const node_conditions& now) {
   if (!replicas_)
     return {};
   if (!replicas_->store().failed()) {
-    repairs_->tick(now_ms(), monitor_.round_trip_ms(),
-                   now.features.has(core::feature::range_repair));
+    repairs_->tick(now_ms(), monitor_.round_trip_ms(), now.features);
     if (erasure_)
       erasure_->tick(now_ms());
   }

@@ -42,11 +42,32 @@ core::rows_reply read_requested_rows(const storage::engine& engine,
   return {x.id, rows_kind::unavailable};
 }
 
+/// Reads the rows that this replica's damage cannot have replaced.
+core::rows_reply read_overlap_rows(storage::session& session,
+                                   replica_rows& rows,
+                                   const core::overlap_request& x) {
+  auto limit
+    = std::min(x.range.to, std::string{partition_key::end_of_replicated});
+  session.skip_damage(true);
+  auto visible = core::read_chunk(rows, x.range.from, limit);
+  session.skip_damage(false);
+  auto known = core::read_known_rows(rows, visible, x.keys);
+  if (rows.failed())
+    return {x.range.id, rows_kind::unavailable};
+  return {x.range.id, rows_kind::known, 0, std::move(visible.end),
+          std::move(known)};
+}
+
+const core::rows_request& requested_range(const range_server::request& x) {
+  const auto* overlap = std::get_if<core::overlap_request>(&x);
+  return overlap != nullptr ? overlap->range : std::get<core::rows_request>(x);
+}
+
 } // namespace
 
 void range_server::receive(core::member_index from,
-                           const core::partition_id& partition,
-                           core::rows_request x, uint64_t now_ms) {
+                           const core::partition_id& partition, request x,
+                           uint64_t now_ms) {
   waiting_[{from, partition}] = {std::move(x), now_ms + max_catch_up_ms};
   advance(now_ms);
 }
@@ -54,15 +75,16 @@ void range_server::receive(core::member_index from,
 void range_server::advance(uint64_t now_ms) {
   for (auto i = waiting_.begin(); i != waiting_.end();) {
     auto& [who, x] = *i;
+    const auto& range = requested_range(x.body);
     const auto* replica = replicas_.find(who.second);
     auto has_copy = replica != nullptr
                     && !replica->raft().as_follower().missing()
-                    && replica->raft().group().era() == x.request.era;
-    if (has_copy && replica->raft().group().applied >= x.request.applied
+                    && replica->raft().group().era() == range.era;
+    if (has_copy && replica->raft().group().applied >= range.applied
         && reading_.count(who) == 0) {
-      read(who, replica->space(), std::move(x.request));
+      read(who, replica->space(), std::move(x.body));
     } else if (!has_copy || now_ms >= x.deadline_ms) {
-      reply(who, {x.request.id, rows_kind::unavailable});
+      reply(who, {range.id, rows_kind::unavailable});
     } else {
       ++i;
       continue;
@@ -71,16 +93,18 @@ void range_server::advance(uint64_t now_ms) {
   }
 }
 
-void range_server::read(const asker& who, uint32_t space,
-                        core::rows_request x) {
+void range_server::read(const asker& who, uint32_t space, request x) {
   reading_.insert(who);
   auto result = std::make_shared<core::rows_reply>();
-  auto run = [&engine = engine_, result, space, request = std::move(x),
+  auto run = [&engine = engine_, result, space, body = std::move(x),
               view = replicas_.store().rows().view()](
                storage::session& session) mutable {
     replica_rows rows{space};
     rows.open(session, std::move(view));
-    *result = read_requested_rows(engine, rows, space, request);
+    if (const auto* overlap = std::get_if<core::overlap_request>(&body))
+      *result = read_overlap_rows(session, rows, *overlap);
+    else
+      *result = read_requested_rows(engine, rows, space, requested_range(body));
   };
   jobs_.add({0, false, std::move(run)}, [this, who, space, result] {
     reading_.erase(who);

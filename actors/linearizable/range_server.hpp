@@ -5,6 +5,8 @@
 #include "covey/actors/linearizable/replica_set.hpp"
 #include "covey/core/linearizable/repair/rows_exchange.hpp"
 
+#include <variant>
+
 namespace covey {
 
 /// Any replica with a copy can serve, as far as it can read its own rows.
@@ -19,8 +21,10 @@ public:
     : engine_(engine), replicas_(replicas), jobs_(jobs),
       send_(std::move(send)) {}
 
+  using request = std::variant<core::rows_request, core::overlap_request>;
+
   void receive(core::member_index from, const core::partition_id& partition,
-               core::rows_request x, uint64_t now_ms);
+               request x, uint64_t now_ms);
   /// Starts the reads whose replicas have applied enough.
   void advance(uint64_t now_ms);
 
@@ -29,11 +33,11 @@ private:
   using asker = std::pair<core::member_index, core::partition_id>;
 
   struct waiting_request {
-    core::rows_request request;
+    request body;
     uint64_t deadline_ms = 0;
   };
 
-  void read(const asker& who, uint32_t space, core::rows_request x);
+  void read(const asker& who, uint32_t space, request x);
   void reply(const asker& who, const core::rows_reply& x);
 
   storage::engine& engine_;

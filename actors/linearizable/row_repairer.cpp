@@ -26,13 +26,19 @@ row_repairer::row_repairer(storage::engine& engine, replica_set& replicas,
     links_(std::move(to_peers)), server_(engine, replicas, jobs, links_.send),
     last_request_(seed) {}
 
-void row_repairer::tick(uint64_t now_ms, uint32_t round_trip_ms, bool may_ask) {
+void row_repairer::tick(uint64_t now_ms, uint32_t round_trip_ms,
+                        const core::feature_set& features) {
   now_ms_ = now_ms;
   timeout_ms_ = repair_timeout_ms + 2 * uint64_t{round_trip_ms};
-  may_ask_ = may_ask;
+  may_ask_ = features.has(core::feature::range_repair);
+  may_ask_for_overlap_ = features.has(core::feature::overlap_repair);
   if (auto peer = chunk_ ? chunk_->asked() : std::nullopt;
       peer && links_.is_transferring(*peer))
     chunk_->extend(now_ms);
+  if (overlap_
+      && std::any_of(overlap_->asked().begin(), overlap_->asked().end(),
+                     links_.is_transferring))
+    overlap_->extend(now_ms);
   survey();
   advance();
 }
@@ -42,9 +48,15 @@ void row_repairer::receive(core::member_index from,
   auto results = x.results.view();
   if (auto request = core::decode_rows_request(results))
     return server_.receive(from, x.partition, std::move(*request), now_ms_);
+  if (auto request = core::decode_overlap_request(results))
+    return server_.receive(from, x.partition, std::move(*request), now_ms_);
   news_.fetched_bytes += results.size();
-  if (auto reply = core::decode_rows_reply(results);
-      reply && chunk_ && target_->partition == x.partition)
+  auto reply = core::decode_rows_reply(results);
+  if (!reply || !chunk_ || !(target_->partition == x.partition))
+    return;
+  if (overlap_)
+    overlap_->receive(from, *reply);
+  else
     chunk_->receive(from, std::move(*reply));
 }
 
@@ -185,10 +197,10 @@ void row_repairer::patch(core::row_changes changes, const std::string& end) {
   replicas_.store().schedule_upkeep(jobs_);
 }
 
-void row_repairer::give_up(const std::string& end) {
+void row_repairer::give_up(const core::row_changes& known,
+                           const std::string& end) {
   const auto& x = *target_;
   auto range = table_range(end, damage_state::lost);
-  replicas_.store().session().mark_damage(storage::partition_rows_table, range);
   if (x.was_lost)
     retry_cursor_ = range.to;
   else
@@ -196,7 +208,41 @@ void row_repairer::give_up(const std::string& end) {
       {*x.partition, core::describe_rows(x.from, end), true});
   if (!may_ask_)
     engine_.report_unrepairable_damage();
-  replicas_.store().rows().patcher().cancel();
+  auto& patcher = replicas_.store().rows().patcher();
+  if (known.empty()) {
+    replicas_.store().session().mark_damage(storage::partition_rows_table,
+                                            range);
+    return patcher.cancel();
+  }
+  patcher.submit(known, std::move(range));
+  is_patching_ = true;
+  replicas_.store().schedule_upkeep(jobs_);
+}
+
+bool row_repairer::has_applied(uint64_t index) const {
+  return replicas_.find(*target_->partition)->raft().group().applied >= index;
+}
+
+void row_repairer::advance_chunk() {
+  using outcome = core::chunk_repair::outcome;
+  const auto& partition = *target_->partition;
+  if (auto peer = chunk_->next_peer(now_ms_, timeout_ms_))
+    links_.send(*peer, notice_of(partition, core::encode(chunk_->request())));
+  if (chunk_->result() == outcome::found && has_applied(chunk_->awaited()))
+    return patch(chunk_->changes(), chunk_->end());
+  if (chunk_->result() != outcome::lost)
+    return;
+  if (!may_ask_for_overlap_ || chunk_->damaged_peers().empty())
+    return give_up({}, chunk_->end().empty() ? target_->to : chunk_->end());
+  overlap_.emplace(*chunk_, ++last_request_, now_ms_);
+  for (auto peer : chunk_->damaged_peers())
+    links_.send(peer, notice_of(partition, core::encode(overlap_->request())));
+}
+
+void row_repairer::advance_overlap() {
+  if (overlap_->is_done(now_ms_, timeout_ms_)
+      && has_applied(overlap_->awaited()))
+    give_up(overlap_->changes(), overlap_->end());
 }
 
 void row_repairer::advance() {
@@ -205,22 +251,17 @@ void row_repairer::advance() {
     return;
   auto& patcher = replicas_.store().rows().patcher();
   if (chunk_ && patcher.is_watching() && !is_patching_) {
-    const auto& partition = *target_->partition;
-    if (auto peer = chunk_->next_peer(now_ms_, timeout_ms_))
-      links_.send(*peer, notice_of(partition, core::encode(chunk_->request())));
-    using outcome = core::chunk_repair::outcome;
-    if (chunk_->result() == outcome::lost)
-      give_up(chunk_->end().empty() ? target_->to : chunk_->end());
-    else if (chunk_->result() == outcome::found
-             && replicas_.find(partition)->raft().group().applied
-                  >= chunk_->awaited())
-      patch(chunk_->changes(), chunk_->end());
+    if (overlap_)
+      advance_overlap();
+    else
+      advance_chunk();
   }
   if (!patcher.is_idle())
     return;
   auto done = table_range(target_->to, damage_state::repaired);
   auto partition = std::exchange(target_, std::nullopt)->partition;
   chunk_.reset();
+  overlap_.reset();
   // After a failure, the next attempt waits for a tick.
   if (!std::exchange(is_patching_, false))
     return;

@@ -38,8 +38,8 @@ public:
   row_repairer(storage::engine& engine, replica_set& replicas, job_queue& jobs,
                links to_peers, uint64_t seed);
 
-  /// `may_ask`: all members understand the requests.
-  void tick(uint64_t now_ms, uint32_t round_trip_ms, bool may_ask);
+  void tick(uint64_t now_ms, uint32_t round_trip_ms,
+            const core::feature_set& features);
   /// Takes a notice for which `core::is_repair_notice` is true.
   void receive(core::member_index from, const core::batch_response& x);
   /// Call it after each turn.
@@ -69,9 +69,12 @@ private:
   std::optional<target> target_in(const storage::damaged_range& range);
   void read_own_rows();
   void compare(core::row_chunk own, uint64_t applied);
+  void advance_chunk();
+  void advance_overlap();
+  bool has_applied(uint64_t index) const;
   /// These two end the work on the target's rows up to `end`.
   void patch(core::row_changes changes, const std::string& end);
-  void give_up(const std::string& end);
+  void give_up(const core::row_changes& known, const std::string& end);
   storage::damaged_range table_range(const std::string& end,
                                      storage::damage_state state) const;
 
@@ -83,12 +86,16 @@ private:
   uint64_t last_request_;
   uint64_t now_ms_ = 0;
   uint64_t timeout_ms_ = 0;
+  /// Whether all members understand a `rows_request`, and an `overlap_request`.
   bool may_ask_ = false;
+  bool may_ask_for_overlap_ = false;
   bool has_damage_ = false;
 
   std::optional<target> target_;
   bool is_reading_ = false;
   std::optional<core::chunk_repair> chunk_;
+  /// Exists only after `chunk_` is lost.
+  std::optional<core::overlap_repair> overlap_;
   /// The patcher has the target's rows.
   bool is_patching_ = false;
   /// Lost ranges are tried again from this key of the table on.

@@ -59,20 +59,27 @@ status take_doomed_rows(upkeep_step& x, session& tables, row_names& out) {
 
 status write_patch(const row_patch& patch, shared_row_cache& cache,
                    session& tables) {
-  if (!patch.rows.empty()) {
+  std::vector<packed_row> written;
+  // A lost range is tried again and again, mostly without news.
+  for (const auto& [key, value] : patch.rows)
+    if (std::string_view own;
+        patch.range.state != damage_state::lost
+        || is_damage(tables.get(partition_rows_table, key, own)))
+      written.push_back({key, value ? *value : std::string_view{}, !value});
+  if (!written.empty()) {
     if (auto result = tables.begin(); result != status::ok)
       return result;
     tables.make_room();
-    for (const auto& [key, value] : patch.rows)
-      if (value)
-        tables.put(partition_rows_table, key, *value);
+    for (const auto& row : written)
+      if (row.deleted)
+        tables.remove(partition_rows_table, row.key);
       else
-        tables.remove(partition_rows_table, key);
+        tables.put(partition_rows_table, row.key, row.value);
     if (auto result = tables.commit(); result != status::ok)
       return result;
   }
-  for (const auto& [key, value] : patch.rows)
-    cache.refresh({key, value ? *value : std::string_view{}, !value});
+  for (const auto& row : written)
+    cache.refresh(row);
   // The rewrite of the damaged segment syncs the log before it takes effect.
   tables.mark_damage(partition_rows_table, patch.range);
   return status::ok;

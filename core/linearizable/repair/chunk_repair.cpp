@@ -4,6 +4,7 @@
 #include "covey/core/linearizable/rows/row_format.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace covey::core {
@@ -43,6 +44,25 @@ row_chunk read_chunk(row_reader& rows, std::string_view from,
     append_effect(result.rows, key, value);
     return true;
   });
+  return result;
+}
+
+std::string read_known_rows(row_reader& rows, const row_chunk& visible,
+                            const std::vector<std::string>& keys) {
+  std::set<std::string_view> wanted{keys.begin(), keys.end()};
+  for_each_effect(visible.rows, [&wanted](std::string_view key, auto) {
+    wanted.insert(key);
+  });
+  std::string result;
+  for (auto key : wanted) {
+    if (key >= visible.end || rows.failed())
+      break;
+    auto value = rows.get(key);
+    if (rows.failed())
+      rows.take_damage();
+    else
+      append_effect(result, key, value);
+  }
   return result;
 }
 
@@ -104,12 +124,14 @@ void chunk_repair::receive(member_index from, rows_reply reply) {
     asked_.reset();
   auto end
     = std::min(reply.what == kind::same ? request_.to : reply.end, request_.to);
-  if (reply.what == kind::unavailable || end <= request_.from)
+  if (reply.what == kind::unavailable || reply.what == kind::known
+      || end <= request_.from)
     return;
   if (reply.what == kind::damaged) {
     end_ = end_.empty() ? end : std::min(end_, end);
     turn_ -= static_cast<size_t>(peer - peers_.begin()) < turn_ ? 1 : 0;
     peers_.erase(peer);
+    damaged_peers_.push_back(from);
     return;
   }
   auto is_inside = true;
@@ -123,6 +145,38 @@ void chunk_repair::receive(member_index from, rows_reply reply) {
   awaited_ = reply.applied;
   if (reply.what == kind::rows)
     changes_ = compare_chunks(own_, {std::move(reply.rows), std::move(end)});
+}
+
+overlap_repair::overlap_repair(const chunk_repair& failed, uint64_t id,
+                               uint64_t now_ms)
+  : request_{failed.request(), {}}, asked_(failed.damaged_peers()),
+    asked_ms_(now_ms), end_(failed.end()) {
+  request_.range.id = id;
+  request_.range.to = end_;
+  for_each_effect(failed.own().rows, [this](std::string_view key, auto) {
+    if (key < end_)
+      request_.keys.emplace_back(key);
+  });
+}
+
+void overlap_repair::receive(member_index from, const rows_reply& reply) {
+  auto peer = std::find(asked_.begin(), asked_.end(), from);
+  if (reply.id != request_.range.id || peer == asked_.end())
+    return;
+  asked_.erase(peer);
+  row_changes known;
+  auto add = [&](std::string_view key, auto value) {
+    if (key >= request_.range.from)
+      known.emplace(key, value);
+  };
+  if (reply.what != rows_reply::kind::known || reply.end <= request_.range.from
+      || !for_each_effect(reply.rows, add))
+    return;
+  // Peers can differ only in rows that an awaited entry has changed.
+  changes_.merge(known);
+  end_ = std::min(end_, reply.end);
+  changes_.erase(changes_.lower_bound(end_), changes_.end());
+  awaited_ = std::max(awaited_, reply.applied);
 }
 
 } // namespace covey::core

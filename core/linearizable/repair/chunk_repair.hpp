@@ -26,6 +26,13 @@ struct row_chunk {
 row_chunk read_chunk(row_reader& rows, std::string_view from,
                      const std::string& to);
 
+/// For an `overlap_request`. `visible` was read without the damaged blocks, so
+/// it may have rows that they replace. Returns a put or a delete for each of
+/// its keys, and for each of `keys` within it, that `rows` can get. The result
+/// is meaningless if the reader has failed.
+std::string read_known_rows(row_reader& rows, const row_chunk& visible,
+                            const std::vector<std::string>& keys);
+
 /// By row. No value means a delete.
 using row_changes = std::map<std::string, std::optional<std::string>>;
 
@@ -75,17 +82,70 @@ public:
   uint64_t awaited() const {
     return awaited_;
   }
+  /// The peers that have reported damage.
+  const std::vector<member_index>& damaged_peers() const {
+    return damaged_peers_;
+  }
+  const row_chunk& own() const {
+    return own_;
+  }
 
 private:
   rows_request request_;
   row_chunk own_;
   /// Those that may still have the rows.
   std::vector<member_index> peers_;
+  std::vector<member_index> damaged_peers_;
   size_t turn_ = 0;
   uint64_t began_ms_;
   std::optional<member_index> asked_;
   uint64_t asked_ms_ = 0;
   outcome outcome_ = outcome::open;
+  std::string end_;
+  row_changes changes_;
+  uint64_t awaited_ = 0;
+};
+
+/// Collects single rows of a chunk that no replica can read whole. Damaged
+/// blocks that cover the same range need not hold the same keys.
+class overlap_repair {
+public:
+  /// `failed` is lost, and has damaged peers. `request` is for all of them, and
+  /// must be sent at once.
+  overlap_repair(const chunk_repair& failed, uint64_t id, uint64_t now_ms);
+
+  const overlap_request& request() const {
+    return request_;
+  }
+  /// The peers whose replies are awaited.
+  const std::vector<member_index>& asked() const {
+    return asked_;
+  }
+  /// One of those replies is probably on its way.
+  void extend(uint64_t now_ms) {
+    asked_ms_ = now_ms;
+  }
+  void receive(member_index from, const rows_reply& reply);
+  bool is_done(uint64_t now_ms, uint64_t timeout_ms) const {
+    return asked_.empty() || now_ms >= asked_ms_ + timeout_ms;
+  }
+
+  /// The end of the part that all replies cover.
+  const std::string& end() const {
+    return end_;
+  }
+  /// As for `chunk_repair`, but the part may have other rows, too.
+  const row_changes& changes() const {
+    return changes_;
+  }
+  uint64_t awaited() const {
+    return awaited_;
+  }
+
+private:
+  overlap_request request_;
+  std::vector<member_index> asked_;
+  uint64_t asked_ms_;
   std::string end_;
   row_changes changes_;
   uint64_t awaited_ = 0;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace covey::core {
 
@@ -22,6 +23,15 @@ struct rows_request {
   uint64_t digest = 0;
 };
 
+/// Asks a peer that has damage in the range for the rows that it knows
+/// nevertheless. Needs `feature::overlap_repair`.
+struct overlap_request {
+  /// Its digest is not used.
+  rows_request range;
+  /// The sender's rows, which its damaged block may have deleted.
+  std::vector<std::string> keys;
+};
+
 struct rows_reply {
   /// DO NOT REORDER: the numbers travel.
   enum class kind : uint8_t {
@@ -33,6 +43,9 @@ struct rows_reply {
     damaged = 2,
     /// The peer has no suitable copy at present.
     unavailable = 3,
+    /// To an `overlap_request`: `rows` has the puts and deletes before `end`
+    /// that the peer's damage cannot have replaced. There may be other rows.
+    known = 4,
   };
 
   uint64_t id = 0;
@@ -46,10 +59,12 @@ struct rows_reply {
 
 /// The results of a notice.
 std::string encode(const rows_request& x);
+std::string encode(const overlap_request& x);
 std::string encode(const rows_reply& x);
 bool is_repair_notice(std::string_view results);
 /// Nothing for any other results.
 std::optional<rows_request> decode_rows_request(std::string_view results);
+std::optional<overlap_request> decode_overlap_request(std::string_view results);
 std::optional<rows_reply> decode_rows_reply(std::string_view results);
 
 } // namespace covey::core

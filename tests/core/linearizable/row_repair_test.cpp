@@ -102,6 +102,42 @@ CAF_TEST(a peer that is catching up is asked again) {
   CAF_CHECK_EQUAL(x.end(), "z");
 }
 
+CAF_TEST(a damaged peer supplies only the rows that it can get) {
+  core::test::memory_rows stored;
+  stored.rows = {{"b", "1"}, {"bad", "replaced"}, {"y", "2"}};
+  damaged_rows rows{stored};
+  auto known
+    = read_known_rows(rows, read_chunk(stored, "a", "x"), {"c", "cbad", "y"});
+  std::string wanted;
+  append_effect(wanted, "b", "1");
+  append_effect(wanted, "c", std::nullopt);
+  CAF_CHECK(known == wanted && !rows.failed());
+}
+
+CAF_TEST(the known rows of all damaged peers are combined) {
+  auto failed = repair_with_two_peers();
+  failed.receive(failed.next_peer(0, 1000).value(), {7, kind::damaged, 0, "k"});
+  failed.receive(failed.next_peer(0, 1000).value(), {7, kind::damaged, 0, "m"});
+  CAF_REQUIRE(!failed.next_peer(0, 1000) && failed.result() == outcome::lost);
+  overlap_repair x{failed, 8, 0};
+  auto message = encode(x.request());
+  CAF_CHECK(is_repair_notice(message) && !decode_rows_request(message));
+  auto request = decode_overlap_request(message).value();
+  CAF_CHECK(request.range.to == "k"
+            && request.keys == (std::vector<std::string>{"b", "c", "d"}));
+  auto first = chunk_of({{"b", "new"}, {"h", "beyond the next reply"}}).rows;
+  x.receive(1, {7, kind::known, 20, "b", {}});
+  x.receive(
+    1, decode_rows_reply(encode(rows_reply{8, kind::known, 12, "k", first}))
+         .value());
+  CAF_CHECK(!x.is_done(999, 1000) && x.is_done(1000, 1000));
+  std::string second;
+  append_effect(second, "c", std::nullopt);
+  x.receive(2, {8, kind::known, 11, "g", second});
+  CAF_CHECK(x.is_done(0, 1000) && x.end() == "g" && x.awaited() == 12);
+  CAF_CHECK(x.changes() == (row_changes{{"b", "new"}, {"c", std::nullopt}}));
+}
+
 CAF_TEST_FIXTURE_SCOPE(operations, core::test::executor_fixture)
 
 CAF_TEST(an operation on damaged rows has no effect and spoils no other) {

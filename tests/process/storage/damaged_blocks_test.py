@@ -1,5 +1,6 @@
 """A bad block costs its rows, on one replica, until they are fetched."""
 
+import re
 import shutil
 import threading
 import unittest
@@ -139,6 +140,79 @@ class DamagedBlocksTest(RedisCase):
         replies = run_all(ports["n3"], (["GET", f"cold:{i}"] for i in range(200)))
         self.assertEqual(replies, [cold_value(i) for i in range(200)])
         self.assertEqual(list(cluster.home.glob("*.lost-*")), [])
+
+    def test_misplaced_and_adjacent_blocks_lose_no_linearizable_key(self):
+        self.check_misplaced_blocks(LINEARIZABLE)
+
+    def test_misplaced_and_adjacent_blocks_lose_no_leaderless_key(self):
+        self.check_misplaced_blocks(LEADERLESS)
+
+    def start_with_large_values(self, keyspaces, count):
+        """Each value has a block of its own. Returns the cluster, its ports and the values."""
+        settings = {"redis.cluster": "false", "storage.shards": 1, "storage.cache-mb": 16}
+        cluster, ports = self.start_redis(3, keyspaces, **settings)
+        values = {f"a:{i}": f"<a:{i}>".encode().ljust(20000, b"v") for i in range(count)}
+        self.store(cluster, ports, values)
+        self.done(cluster.covey("compact"))
+        return cluster, ports, values
+
+    def store(self, cluster, ports, values):
+        replies = run_all(ports["n1"], (["SET", *x] for x in values.items()))
+        self.assertEqual(set(replies), {"+OK"})
+        self.done(cluster.covey("repair"))
+
+    def restart_and_await_repairs(self, cluster, ports, values):
+        for node in cluster:
+            node.knobs["storage.scrub-interval-s"] = 1
+        cluster.start()
+        wait_until(
+            lambda: all("has a damaged block" in x.log_text() for x in cluster),
+            WAIT_SECONDS,
+            "the damage is found",
+        )
+        # It reads every block, and must wait for the repairs.
+        wait_until(lambda: cluster.covey("compact").code == 0, WAIT_SECONDS, "a merge of all runs")
+        self.await_repairs(cluster)
+        replies = run_all(ports["n3"], (["GET", x] for x in values))
+        self.assertEqual([x for x, y in zip(values, replies) if y != values[x]], [])
+        self.assertEqual(list(cluster.home.glob("*.lost-*")), [])
+
+    def check_misplaced_blocks(self, keyspaces):
+        cluster, ports, values = self.start_with_large_values(keyspaces, 20)
+        cluster.terminate_all()
+        content = b"".join(x.read_bytes() for x in sorted(cluster["n1"].data.glob("run.*")))
+        in_order = re.findall(rb"<a:[0-9]+>", content)
+        # Between them, the damaged blocks of each node and of the others leave no gap.
+        for name, positions in ("n1", (4, 6)), ("n2", (5,)), ("n3", (4, 5)):
+            for position in positions:
+                sorted_runs.misplace_block(cluster[name], in_order[position])
+        self.restart_and_await_repairs(cluster, ports, values)
+
+    def test_overlapping_ranges_of_different_runs_lose_no_linearizable_key(self):
+        self.check_overlapping_runs(LINEARIZABLE)
+
+    def test_overlapping_ranges_of_different_runs_lose_no_leaderless_key(self):
+        self.check_overlapping_runs(LEADERLESS)
+
+    def check_overlapping_runs(self, keyspaces):
+        """One node loses all values of the older run, and the others some of the newer one."""
+        cluster, ports, older = self.start_with_large_values(keyspaces, 6)
+        newer = {f"b:{i}": f"<b:{i}>".encode().ljust(20000, b"v") for i in range(8)}
+        self.store(cluster, ports, newer)
+        # Few keys, so that the filters have no false positives.
+        filler = {f"c:{i}": bytes(500000) for i in range(12)}
+        self.store(cluster, ports, filler)
+        wait_until(
+            lambda: all(sorted_runs.find_in_files(x, b"<b:7>", "run.*") for x in cluster),
+            WAIT_SECONDS,
+            "the newer values are in a run",
+        )
+        cluster.terminate_all()
+        for name, values in ("n1", older), ("n2", newer), ("n3", newer):
+            for value in values.values():
+                [(path, offset)] = sorted_runs.find_in_files(cluster[name], value, "run.*")
+                sorted_runs.flip_bit(path, offset + 100)
+        self.restart_and_await_repairs(cluster, ports, older | newer | filler)
 
     def test_only_a_key_without_a_good_copy_fails_and_is_reported(self):
         cluster, ports = self.start_converted(3, sorted_runs.SMALL_CACHE)
