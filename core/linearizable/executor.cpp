@@ -14,6 +14,22 @@ constexpr size_t max_owed_chores_per_entry = 16'384;
 /// Of the memory that is kept for the results of later batches.
 constexpr size_t max_idle_result_bytes = 4 << 10;
 
+/// Applies the host's settings, and adds the range that is then served.
+execution_context follow_host(const host_context& host, evictor& eviction,
+                              partition_splits& splits) {
+  execution_context context{host, host.initial_range};
+  eviction.follow(context);
+  splits.follow(context);
+  return context;
+}
+
+void release_pins_and_parts(const execution_context& context, uint64_t now_ms,
+                            leader_rows& rows, participant& transactions) {
+  if (auto id = rows.pins().find_idle(now_ms))
+    rows.pins().release(*id);
+  transactions.intents().expire(context, now_ms);
+}
+
 /// What a retry gets in place of a reply that would double its log entry.
 operation_result without_reply(operation_result x, bool has_codes) {
   x.bytes.clear();
@@ -151,13 +167,6 @@ std::string executor::run_items(const batch& x, execution_context& context) {
   return results;
 }
 
-execution_context executor::follow(const host_context& host) {
-  execution_context context{host, host.initial_range};
-  evictor_.follow(context);
-  splits_.follow(context);
-  return context;
-}
-
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
                                          const host_context& host) {
   reads_applied_rows_ = false;
@@ -172,7 +181,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     if (x.number == last.number)
       return std::move(last.results);
   }
-  auto context = follow(host);
+  auto context = follow_host(host, evictor_, splits_);
   context.sender_boot = x.number.run;
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
@@ -216,19 +225,15 @@ bool executor::has_abandoned_work() const {
 }
 
 void executor::release_abandoned_work(const host_context& host) {
-  if (is_planted(options_.planted, raft::planted_bug::abort_parts_after_damage))
-    return release_pins_and_parts({host, host.initial_range});
-  release_pins_and_parts(follow(host));
-}
-
-void executor::release_pins_and_parts(const execution_context& context) {
-  if (auto id = rows_.pins().find_idle(now_ms()))
-    rows_.pins().release(*id);
-  transactions_.intents().expire(context, now_ms());
+  auto context
+    = is_planted(options_.planted, raft::planted_bug::abort_parts_after_damage)
+        ? execution_context{host, host.initial_range}
+        : follow_host(host, evictor_, splits_);
+  release_pins_and_parts(context, now_ms(), rows_, transactions_);
 }
 
 size_t executor::do_chores(const host_context& host, size_t budget) {
-  auto context = follow(host);
+  auto context = follow_host(host, evictor_, splits_);
   auto count = delete_rows(context, budget);
   if (splits_.may_sweep())
     count += evictor_.evict(context, budget, splits_.has_foreign_rows());
@@ -247,7 +252,7 @@ size_t executor::delete_rows(const execution_context& context, size_t budget) {
   budget += share;
   if (budget == 0)
     return 0;
-  release_pins_and_parts(context);
+  release_pins_and_parts(context, now_ms(), rows_, transactions_);
   auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget, share) : 0;
   swept += splits_.do_chores(context, budget);
   return swept + retries_.do_chores(now_ms(), budget)

@@ -118,9 +118,6 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
-  /// Applies the host's settings, and adds the range that is then served.
-  execution_context follow(const host_context& host);
-  void release_pins_and_parts(const execution_context& context);
   /// All chores but eviction.
   size_t delete_rows(const execution_context& context, size_t budget);
   bool has_rows_to_delete(uint64_t date_ms, bool may_expire,

@@ -180,7 +180,7 @@ private:
 
   /// Nothing if the replica refuses the call.
   std::optional<std::string> read_replica(const dynamodb::store_call& x) {
-    auto context = keys.sides.begin()->second.context;
+    auto context = keys.sides.begin()->second.served();
     context.is_stale = true;
     leader_notes notes;
     database db{*replica, {}, context, notes};

@@ -71,6 +71,10 @@ struct executor_fixture {
   void elect() {
     leader.emplace(stored, options, ++term, index);
   }
+  /// For tests that work on the rows without the executor.
+  const execution_context& served() {
+    return served_context.emplace(context, context.initial_range);
+  }
   /// Returns the effects.
   std::string commit() {
     auto effects = leader->seal(++index);
@@ -137,6 +141,7 @@ struct executor_fixture {
   memory_rows stored;
   executor_options options;
   host_context context;
+  std::optional<execution_context> served_context;
   std::optional<executor> leader;
   uint64_t now_us = 0;
   uint64_t us_per_look = 0;

@@ -142,8 +142,8 @@ CAF_TEST(many keys do not multiply the work of a combination) {
   CAF_CHECK_EQUAL(with_keys({"bitop", "or", "to", "bits"}, "none").number,
                   1 << 20);
   for (const auto& command : {line{"sdiff", "long"}, line{"sinter"}})
-    CAF_CHECK_EQUAL(with_keys(command, "s").text.substr(0, 23),
-                    "ERR the operation reads");
+    CAF_CHECK_EQUAL(with_keys(command, "s").text.substr(0, 19),
+                    "the operation reads");
 }
 
 CAF_TEST(a command error keeps earlier writes but a limit discards them) {
@@ -170,7 +170,7 @@ CAF_TEST(an operation whose reply is too large has no effect) {
   auto native
     = run(transaction{{}, {{step::get, "b"}, {step::remove, "b"}}}, {1, 2});
   CAF_CHECK(native.status == operation_status::too_large);
-  CAF_CHECK_EQUAL(call({"getdel", "b"}).text.substr(0, 13), "ERR the reply");
+  CAF_CHECK(call({"getdel", "b"}).code() == covey::errc::value_too_large);
   CAF_CHECK_EQUAL(call({"get", "a"}).text, value);
   CAF_CHECK_EQUAL(call({"strlen", "b"}).number, 1200);
   page_request all;
@@ -228,15 +228,14 @@ CAF_TEST(a reply may be as large as the writes but is not kept for a retry) {
     command_mode::atomic, {}, {{"set", "b", value}, {"getdel", "a"}}});
   CAF_CHECK(decode_reply(run_batch(x).bytes).value().items.at(1).text == value);
   CAF_CHECK_LESS(commit().size(), 6000U);
-  CAF_CHECK_EQUAL(decode_reply(run_batch(x).bytes).value().text.substr(0, 7),
-                  "UNKNOWN");
+  auto retry = decode_reply(run_batch(x).bytes).value();
+  CAF_CHECK(retry.code() == covey::errc::timed_out);
 }
 
 CAF_TEST(a full disk accepts only what frees space) {
   call({"hset", "h", "a", "1", "b", "2"});
   context.disk_full = true;
-  CAF_CHECK_EQUAL(call({"set", "k", "v"}).text.substr(0, 7), "MISCONF");
-  context.has_failure_codes = true;
+  CAF_CHECK(call({"set", "k", "v"}).code() == covey::errc::disk_full);
   auto refusal = call({"hset", "h", "c", "3"});
   CAF_CHECK(refusal.code() == covey::errc::disk_full);
   CAF_CHECK_EQUAL(refusal.text.substr(0, 16), "the disk is full");

@@ -165,7 +165,7 @@ CAF_TEST(a pipeline leaves nothing of a failure in later results) {
 }
 
 CAF_TEST(a key is located again after a flush or a scan) {
-  database db{nothing, {}, context, notes};
+  database db{nothing, {}, served(), notes};
   db.store_string("k", "old", 0);
   db.clear();
   CAF_CHECK(!db.find("k"));
@@ -186,7 +186,7 @@ CAF_TEST(the next operation checks the same key again) {
 }
 
 CAF_TEST(the fields of a new hash are not looked up in the store) {
-  database db{nothing, {}, context, notes};
+  database db{nothing, {}, served(), notes};
   auto added
     = test::call_on_rows(db, {"hset", "h", "a", "1", "b", "2", "a", "3"});
   CAF_CHECK_EQUAL(added.number, 2);

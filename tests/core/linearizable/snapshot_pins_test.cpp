@@ -72,7 +72,7 @@ struct fixture : test::executor_fixture {
   void flush() {
     commit();
     leader_rows rows{stored, 0};
-    rows.atomically(context, [](database& db) {
+    rows.atomically(served(), [](database& db) {
       db.clear();
     });
     stored.apply(rows.seal(++index));

@@ -100,6 +100,40 @@ CAF_TEST(the partitions finish what a gateway leaves after any step) {
   }
 }
 
+CAF_TEST(a damaged leader of an added partition waits for the home) {
+  begin(transfer());
+  run_steps(3);
+  queue.clear();
+  pass(60'000);
+  // This is all that a leader does while its replica has a damaged range.
+  auto& added = owner_of("a");
+  added.leader->release_abandoned_work(added.context);
+  added.commit();
+  CAF_CHECK(is_locked("a"));
+  recover();
+  CAF_CHECK_EQUAL(call({"get", "a"}).text, "5");
+  CAF_CHECK_EQUAL(call({"get", "b"}).text, "-5");
+}
+
+CAF_TEST(a part that forced recovery leaves outside its range asks its home) {
+  begin({{}, {add_step("b", -5), add_step("c", 5)}});
+  run_steps(3);
+  queue.clear();
+  // The partition of "c" has lost the freeze of a split that was published.
+  auto& source = owner_of("c");
+  now.keyspaces.front().layout.added.back().first_slot = 6000;
+  source.context.split.range.end = 6000;
+  pass(2000);
+  source.leader->do_chores(source.context, 100);
+  source.commit();
+  CAF_CHECK_EQUAL(source.stored.count(row_key::intents), 1U);
+  auto overdue = source.leader->overdue_parts();
+  CAF_REQUIRE_EQUAL(overdue.size(), 1U);
+  CAF_CHECK_EQUAL(overdue.front().own.slot, 4096U);
+  recover();
+  CAF_CHECK_EQUAL(source.stored.count(row_key::intents), 0U);
+}
+
 CAF_TEST(a gateway that is too slow begins again) {
   auto slow = begin(transfer());
   run_steps(2);

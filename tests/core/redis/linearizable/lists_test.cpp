@@ -42,7 +42,7 @@ struct fixture : test::executor_fixture {
     return result.is_error() && result.text.find(text) != std::string::npos;
   }
   operation_status status_of_adding(const collection_items& items) {
-    database db{stored, {}, context, notes};
+    database db{stored, {}, served(), notes};
     auto head = db.new_collection(value_kind::list);
     add_part(db, head, {{index_0, "a"}});
     add_part(db, head, items);
@@ -189,7 +189,7 @@ CAF_TEST(a pattern of SORT cannot name a key in another partition) {
 }
 
 CAF_TEST(a list is rebuilt from parts that may repeat) {
-  database db{stored, {}, context, notes};
+  database db{stored, {}, served(), notes};
   test::call_on_rows(db, {"lpush", "l", "a", "", "c", "a", "e"});
   auto source = db.find("l").value_or(key_head{});
   auto target = db.new_collection(value_kind::list);

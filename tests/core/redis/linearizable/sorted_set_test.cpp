@@ -45,7 +45,7 @@ struct fixture : test::executor_fixture {
   }
   database open_database() {
     auto totals = decode_totals(stored.get(row_key::totals).value_or(""));
-    return {stored, totals.value_or(partition_totals{}), context, notes};
+    return {stored, totals.value_or(partition_totals{}), served(), notes};
   }
 
   /// Longer than the part of a key that the index keeps in its nodes.

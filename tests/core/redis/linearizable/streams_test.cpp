@@ -76,7 +76,7 @@ struct fixture : test::executor_fixture {
     counted_rows rows{stored};
     leader_notes notes;
     database db{rows, decode_totals(*stored.get(row_key::totals)).value(),
-                context, notes};
+                served(), notes};
     f(db);
     return rows.reads + db.changes().changes().size();
   }
