@@ -224,6 +224,7 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	build/release/tests/covey_simulate --linearizable --seeds 500
 	build/release/tests/covey_simulate --mergeable --seeds 300
 	build/release/tests/covey_simulate --mixed --seeds 300 --coverage 95
+	build/release/tests/covey_simulate --mechanisms --seeds 200 --coverage 95
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.releases.package_test
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.runtime.memory_limit_test
 	COVEY_BIN=build/release python3 -B -m tests.process.runtime.tls_soak

@@ -184,10 +184,11 @@ covey_simulation_test(simulation.linearizable ${simulate} --linearizable --seeds
 covey_simulation_test(simulation.mergeable ${simulate} --mergeable --seeds 20)
 covey_simulation_test(simulation.sick ${simulate} --sick --seeds 22)
 covey_simulation_test(simulation.mixed ${simulate} --mixed --seeds 20 --coverage 60)
+covey_simulation_test(simulation.mechanisms ${simulate} --mechanisms --seeds 20)
 covey_simulation_test(simulation.absent_carrier ${simulate} --absent-carrier --seeds 1)
 covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
-set_tests_properties(simulation.mixed PROPERTIES COST 100 TIMEOUT 3000)
+set_tests_properties(simulation.mixed simulation.mechanisms PROPERTIES COST 100 TIMEOUT 3000)
 
 # CI always runs a few short seeds of the sampled modes with sanitizers.
 if(COVEY_SANITIZE)

@@ -124,6 +124,19 @@ void print(const campaign_result& r, double seconds) {
               static_cast<double>(r.sum.puts + r.sum.gets) / r.cpu_seconds);
 }
 
+/// Returns whether enough pairs have met.
+bool report_coverage(const coverage& covered, const scenario_options& scenario,
+                     uint32_t least_percent) {
+  auto scope = scenario.mechanisms ? pair_scope::with_mechanisms
+                                   : pair_scope::without_mechanisms;
+  std::fputs(covered.report(scope).c_str(), stdout);
+  if (scenario.mechanisms)
+    std::printf("steps of 30 ms in which two mechanisms overlapped:\n%s",
+                covered.mechanism_table().c_str());
+  return covered.percent(scope) >= least_percent
+         && (!scenario.mechanisms || covered.have_all_mechanisms_met());
+}
+
 int simulate(int argc, char** argv) {
   CLI::App app{
     "Simulates a cluster on virtual time: crashes, loss, reordering, frozen "
@@ -182,10 +195,15 @@ int simulate(int argc, char** argv) {
   app.add_flag("--mixed", scenario.mixed,
                "Draw policies, faults and administrative changes "
                "independently, and report which pairs have met");
+  app.add_flag("--mechanisms", scenario.mechanisms,
+               "As --mixed, and also draw damage, repair, splits, merges, "
+               "transactions, relays, pieces, eviction, feeds and restores; "
+               "fail unless each pair of these has overlapped");
   uint32_t least_coverage = 0;
   app
     .add_option("--coverage", least_coverage,
-                "With --mixed: fail unless this percentage of pairs has met")
+                "With --mixed or --mechanisms: fail unless this percentage of "
+                "pairs has met")
     ->check(CLI::Range(0, 100));
   std::string names;
   for (const auto& bug : bugs)
@@ -212,12 +230,10 @@ int simulate(int argc, char** argv) {
     std::printf("not all seeds were run: a process ended between them\n");
     return 1;
   }
-  if (scenario.mixed) {
-    std::fputs(result.sum.covered.report().c_str(), stdout);
-    if (result.sum.covered.percent() < least_coverage) {
-      std::printf("too few pairs have met; run more seeds\n");
-      return 1;
-    }
+  if ((scenario.mixed || scenario.mechanisms)
+      && !report_coverage(result.sum.covered, scenario, least_coverage)) {
+    std::printf("too few pairs have met; run more seeds\n");
+    return 1;
   }
   if (at_least > 0)
     return result.failed.size() >= at_least ? 0 : 1;

@@ -44,6 +44,7 @@ struct shared_state {
   std::deque<change_set> unflushed;
   /// Rows written by an open transaction, and whose it is.
   std::map<row_id, const session*> locked;
+  bad_blocks damage;
   std::optional<simulated_runs> runs;
   uint32_t failing_commits = 0;
   uint32_t failing_reads = 0;
@@ -69,6 +70,7 @@ struct shared_state {
     for (const auto& changes : unflushed)
       write_to(disk->durable, changes);
     unflushed.clear();
+    disk->damage = damage;
   }
 };
 
@@ -100,6 +102,8 @@ public:
     }
     if (outcome_ == status::ok && !changes_.empty()) {
       state_->used_bytes += write_to(state_->committed, changes_);
+      for (const auto& [row, value] : changes_)
+        state_->damage.note_write(row.first, row.second);
       ++state_->commits;
       end_locked(true);
     } else {
@@ -135,8 +139,11 @@ public:
         outcome_ = status::failed;
       return status::failed;
     }
+    const std::string name{key};
+    if (auto result = state_->damage.read(table, name); result != status::ok)
+      return result;
     const auto& rows = state_->committed[table];
-    auto row = rows.find(std::string{key});
+    auto row = rows.find(name);
     return found(row != rows.end() ? change{row->second} : change{}, value);
   }
 
@@ -174,7 +181,10 @@ public:
         auto next
           = first ? rows.lower_bound(position) : rows.upper_bound(position);
         if (next == rows.end() || (!to.empty() && next->first >= to))
-          return status::ok;
+          return pass(table, position, to);
+        if (auto result = pass(table, position, next->first + '\0');
+            result != status::ok)
+          return result;
         position = next->first;
         buffer_ = next->second;
       }
@@ -196,14 +206,31 @@ public:
       const auto& rows = state_->committed[table];
       auto next = rows.lower_bound(position);
       if (next == rows.begin() || (--next)->first < from)
-        break;
+        return pass(table, from, position);
+      if (auto result = pass(table, next->first, position);
+          result != status::ok)
+        return result;
       position = next->first;
       buffer_ = next->second;
     } while (visit(position, buffer_));
     return status::ok;
   }
 
+  void skip_damage(bool skips) override {
+    skips_damage_ = skips;
+  }
+
+  void mark_damage(table_id table, const damaged_range& x) override {
+    guard lock{state_->mutex};
+    state_->damage.mark(table, x);
+  }
+
 private:
+  status pass(table_id table, std::string_view from, std::string_view to) {
+    auto result = state_->damage.pass(table, from, to);
+    return skips_damage_ ? status::ok : result;
+  }
+
   status found(const change& x, std::string_view& value) {
     if (!x)
       return status::not_found;
@@ -247,6 +274,7 @@ private:
   std::string buffer_;
   bool active_ = false;
   bool makes_room_ = false;
+  bool skips_damage_ = false;
   /// The first failure of the transaction: it decides what commit answers.
   status outcome_ = status::ok;
 };
@@ -261,6 +289,8 @@ memory_engine::memory_engine(std::shared_ptr<memory_disk> disk)
   : impl_(std::make_unique<impl>()) {
   COVEY_CHECK(disk && disk->shards > 0);
   impl_->state->committed = disk->durable;
+  impl_->state->damage = disk->damage;
+  impl_->state->damage.forget_findings();
   for (const auto& table : disk->durable)
     for (const auto& [key, value] : table.second)
       impl_->state->used_bytes += key.size() + value.size();
@@ -319,6 +349,11 @@ uint64_t memory_engine::used_bytes() const {
   return impl_->state->used_bytes;
 }
 
+std::vector<damaged_range> memory_engine::damaged_rows(table_id table) const {
+  guard lock{impl_->state->mutex};
+  return impl_->state->damage.found(table);
+}
+
 void memory_engine::checkpoint() {
   guard lock{impl_->state->mutex};
   impl_->state->flush();
@@ -353,6 +388,30 @@ void memory_engine::fail_commits(uint32_t n) {
 void memory_engine::fail_reads(uint32_t n) {
   guard lock{impl_->state->mutex};
   impl_->state->failing_reads = n;
+}
+
+void memory_engine::damage_rows(table_id table, uint64_t first, size_t count) {
+  guard lock{impl_->state->mutex};
+  auto& state = *impl_->state;
+  const auto& rows = state.committed[table];
+  if (rows.empty())
+    return;
+  std::set<std::string> keys;
+  change_set losses;
+  for (auto i = std::next(rows.begin(), static_cast<long>(first % rows.size()));
+       i != rows.end() && keys.size() < count; ++i) {
+    keys.insert(i->first);
+    losses[{table, i->first}];
+  }
+  state.used_bytes += write_to(state.committed, losses);
+  state.unflushed.push_back(std::move(losses));
+  state.damage.add(table, std::move(keys));
+  state.flush();
+}
+
+void memory_engine::scrub() {
+  guard lock{impl_->state->mutex};
+  impl_->state->damage.find_all();
 }
 
 void memory_engine::set_disk_full(bool full) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/storage/engine.hpp"
+#include "covey/tests/storage/bad_blocks.hpp"
 
 #include <functional>
 #include <map>
@@ -23,6 +24,8 @@ struct memory_disk {
   uint64_t capacity = UINT64_MAX;
   /// Those transactions fail too once this many more bytes are used.
   uint64_t reserve = 0;
+  /// As of the last `flush`.
+  bad_blocks damage;
 };
 
 /// Answers for a memory_engine that poses as one with sorted runs. The
@@ -47,6 +50,7 @@ public:
   bool disk_is_full() override;
   bool is_known_full() const override;
   bool reserve_is_low() const override;
+  std::vector<damaged_range> damaged_rows(table_id table) const override;
   void checkpoint() override;
   statistics read_statistics() override;
 
@@ -56,6 +60,11 @@ public:
   void fail_commits(uint32_t n);
   /// Makes the next `n` reads of records fail, as a damaged page would.
   void fail_reads(uint32_t n);
+  /// Flushes, and then destroys a block of up to `count` rows. It begins at the
+  /// row with the index `first`, modulo the size of the table.
+  void damage_rows(table_id table, uint64_t first, size_t count);
+  /// Lists all damaged blocks, also those that no read has met.
+  void scrub();
   /// A disk that is full in this way has no reserve.
   void set_disk_full(bool full);
   /// Of the committed keys and values.

@@ -2,20 +2,35 @@
 
 #include <algorithm>
 #include <array>
+#include <iomanip>
+#include <sstream>
+#include <vector>
 
 namespace covey::simulation {
 
 namespace {
 
-size_t bit_of(feature x, feature y) {
-  return static_cast<size_t>(std::min(x, y)) * feature_count
-         + static_cast<size_t>(std::max(x, y));
+std::vector<feature> features_from(feature first) {
+  std::vector<feature> result;
+  for (auto i = static_cast<size_t>(first); i < feature_count; ++i)
+    result.push_back(static_cast<feature>(i));
+  return result;
 }
 
-feature_set all_features() {
-  feature_set result;
-  for (size_t i = 0; i < feature_count; ++i)
-    result.insert(static_cast<feature>(i));
+/// `x` is less than `y`.
+bool is_in(pair_scope scope, feature x, feature y) {
+  auto has_mechanism = dimension_of(y) == dimension::mechanism;
+  return scope == pair_scope::with_mechanisms
+           ? has_mechanism
+           : !has_mechanism && dimension_of(x) != dimension_of(y);
+}
+
+std::vector<std::pair<feature, feature>> pairs_in(pair_scope scope) {
+  std::vector<std::pair<feature, feature>> result;
+  for (auto x : features_from({}))
+    for (auto y : features_from(x))
+      if (x != y && is_in(scope, x, y))
+        result.emplace_back(x, y);
   return result;
 }
 
@@ -24,43 +39,34 @@ feature_set all_features() {
 dimension dimension_of(feature x) {
   if (x < feature::crash)
     return dimension::policy;
-  return x < feature::add_keyspace ? dimension::fault : dimension::change;
+  if (x < feature::add_keyspace)
+    return dimension::fault;
+  return x < feature::damage ? dimension::change : dimension::mechanism;
 }
 
 const char* to_string(feature x) {
-  static constexpr std::array names{"siblings",
-                                    "lww",
-                                    "mergeable",
-                                    "linearizable",
-                                    "crash",
-                                    "power-failure",
-                                    "power-after-ack",
-                                    "cut",
-                                    "slow-link",
-                                    "freeze",
-                                    "commit-errors",
-                                    "read-errors",
-                                    "full-disk",
-                                    "stalled-disk",
-                                    "actor-crash",
-                                    "clean-stop",
-                                    "clock-jump",
-                                    "fast-clock",
-                                    "split",
-                                    "nearly-full",
-                                    "slow-clock",
-                                    "lost-disk",
-                                    "clean-copy",
-                                    "live-copy",
-                                    "add-keyspace",
-                                    "empty-keyspace",
-                                    "remove-keyspace",
-                                    "replication",
-                                    "weight",
-                                    "join",
-                                    "decommission",
-                                    "cancel",
-                                    "purge"};
+  static constexpr std::array names{"siblings",        "lww",
+                                    "mergeable",       "linearizable",
+                                    "crash",           "power-failure",
+                                    "power-after-ack", "cut",
+                                    "slow-link",       "freeze",
+                                    "commit-errors",   "read-errors",
+                                    "full-disk",       "stalled-disk",
+                                    "actor-crash",     "clean-stop",
+                                    "clock-jump",      "fast-clock",
+                                    "split",           "nearly-full",
+                                    "slow-clock",      "lost-disk",
+                                    "clean-copy",      "live-copy",
+                                    "add-keyspace",    "empty-keyspace",
+                                    "remove-keyspace", "replication",
+                                    "weight",          "join",
+                                    "decommission",    "cancel",
+                                    "purge",           "damage",
+                                    "repair",          "splits",
+                                    "merges",          "transactions",
+                                    "relays",          "pieces",
+                                    "eviction",        "feeds",
+                                    "restores"};
   static_assert(names.size() == feature_count);
   return names.at(static_cast<size_t>(x));
 }
@@ -68,38 +74,76 @@ const char* to_string(feature x) {
 void coverage::note(const feature_set& together) {
   for (auto x : together)
     for (auto y : together)
-      if (dimension_of(x) < dimension_of(y))
-        pairs_.set(bit_of(x, y));
+      if (x < y)
+        ++counts_[{x, y}];
 }
 
-bool coverage::has(feature x, feature y) const {
-  return pairs_.test(bit_of(x, y));
+uint64_t coverage::count(feature x, feature y) const {
+  auto i = counts_.find({std::min(x, y), std::max(x, y)});
+  return i != counts_.end() ? i->second : 0;
 }
 
-size_t coverage::possible() {
-  coverage all;
-  all.note(all_features());
-  return all.pairs_.count();
+uint32_t coverage::percent(pair_scope scope) const {
+  auto pairs = pairs_in(scope);
+  size_t met = 0;
+  for (const auto& pair : pairs)
+    met += counts_.count(pair);
+  return static_cast<uint32_t>(100 * met / pairs.size());
 }
 
-uint32_t coverage::percent() const {
-  return static_cast<uint32_t>(100 * pairs_.count() / possible());
-}
-
-std::string coverage::report() const {
-  auto result = std::to_string(pairs_.count()) + " of "
-                + std::to_string(possible())
-                + " pairs of a policy, a fault and a change have met\n";
-  auto all = all_features();
-  for (auto x : all) {
-    std::string missing;
-    for (auto y : all)
-      if (dimension_of(x) < dimension_of(y) && !has(x, y))
-        missing.append(" ").append(to_string(y));
-    if (!missing.empty())
-      result.append(to_string(x)).append(" has not met:" + missing + "\n");
-  }
+std::string coverage::report(pair_scope scope) const {
+  auto pairs = pairs_in(scope);
+  size_t met = 0;
+  std::map<feature, std::string> missing;
+  for (auto [x, y] : pairs)
+    if (count(x, y) != 0)
+      ++met;
+    else
+      missing[x].append(" ").append(to_string(y));
+  auto result = std::to_string(met) + " of " + std::to_string(pairs.size())
+                + (scope == pair_scope::with_mechanisms
+                     ? " pairs of a mechanism and another feature have met\n"
+                     : " pairs of a policy, a fault and a change have met\n");
+  for (const auto& [x, names] : missing)
+    result.append(to_string(x)).append(" has not met:" + names + "\n");
   return result;
+}
+
+bool coverage::have_all_mechanisms_met() const {
+  for (auto x : features_from(feature::damage))
+    for (auto y : features_from(x))
+      if (x != y && count(x, y) == 0)
+        return false;
+  return true;
+}
+
+std::string coverage::mechanism_table() const {
+  constexpr int width = 13;
+  auto all = features_from(feature::damage);
+  std::ostringstream out;
+  for (auto x : all) {
+    for (auto y : all)
+      if (y < x)
+        out << std::setw(width) << count(x, y);
+    out << std::setw(width) << to_string(x) << '\n';
+  }
+  return out.str();
+}
+
+std::string coverage::encode() const {
+  std::ostringstream out;
+  for (const auto& [pair, times] : counts_)
+    out << static_cast<int>(pair.first) << ' ' << static_cast<int>(pair.second)
+        << ' ' << times << ' ';
+  return out.str();
+}
+
+void coverage::add_encoded(const std::string& line) {
+  std::istringstream in{line};
+  int x = 0;
+  int y = 0;
+  for (uint64_t times = 0; in >> x >> y >> times;)
+    counts_[{static_cast<feature>(x), static_cast<feature>(y)}] += times;
 }
 
 } // namespace covey::simulation

@@ -1,12 +1,13 @@
-// Which policies, faults and administrative changes have met in a simulation.
+// Which policies, faults, changes and mechanisms have met in a simulation.
 
 #pragma once
 
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace covey::simulation {
 
@@ -49,43 +50,69 @@ enum class feature : uint8_t {
   decommission,
   cancel,
   purge,
+  // Mechanisms, each with the condition under which it is in effect.
+  /// A disk has a bad block that is not repaired.
+  damage,
+  /// A node receives rows for a repair.
+  repair,
+  /// An epoch has begun a split, and none has ended it.
+  partition_split,
+  /// An epoch has begun a merge, and none has published or cancelled it.
+  partition_merge,
+  /// A client waits for a transaction across partitions.
+  transaction,
+  /// A batch of requests travels through a third node.
+  relay,
+  /// A piece of a large Raft entry travels.
+  pieces,
+  /// A leader evicts a key.
+  eviction,
+  /// A reader receives records of the change feed.
+  feed,
+  /// A node that runs on an old copy of its disk has not caught up.
+  restore,
 };
 
-inline constexpr size_t feature_count = static_cast<size_t>(feature::purge) + 1;
+inline constexpr size_t feature_count
+  = static_cast<size_t>(feature::restore) + 1;
 
 using feature_set = std::set<feature>;
 
-enum class dimension : uint8_t { policy, fault, change };
+enum class dimension : uint8_t { policy, fault, change, mechanism };
 
 dimension dimension_of(feature x);
 const char* to_string(feature x);
 
-/// A set of pairs of features from different dimensions.
+/// The pairs that a sweep is meant to cover.
+enum class pair_scope : uint8_t {
+  /// Two of a policy, a fault and a change.
+  without_mechanisms,
+  /// A mechanism and any other feature.
+  with_mechanisms,
+};
+
+/// Counts how often pairs of features were in effect together.
 class coverage {
 public:
-  /// These features are in effect at the same moment.
+  /// These features are in effect at the same time.
   void note(const feature_set& together);
-  bool has(feature x, feature y) const;
+  uint64_t count(feature x, feature y) const;
   /// Rounded down.
-  uint32_t percent() const;
+  uint32_t percent(pair_scope scope) const;
   /// The number of covered pairs, and a line for each feature that has not met
   /// all others.
-  std::string report() const;
+  std::string report(pair_scope scope) const;
+  bool have_all_mechanisms_met() const;
+  /// A table of the counts of all pairs of mechanisms.
+  std::string mechanism_table() const;
 
-  /// One word, which carries the pairs to another process.
-  std::string encode() const {
-    return pairs_.to_string();
-  }
-  void add_encoded(const std::string& word) {
-    pairs_ |= pair_bits{word};
-  }
+  /// One line, which carries the counts to another process.
+  std::string encode() const;
+  void add_encoded(const std::string& line);
 
 private:
-  using pair_bits = std::bitset<feature_count * feature_count>;
-
-  static size_t possible();
-
-  pair_bits pairs_;
+  /// The lesser feature is first.
+  std::map<std::pair<feature, feature>, uint64_t> counts_;
 };
 
 } // namespace covey::simulation

@@ -16,7 +16,9 @@ public:
                    std::unique_ptr<storage::session> reader,
                    const row_observer& observer)
     : inner_(std::move(inner)), reader_(std::move(reader)),
-      observer_(observer) {}
+      observer_(observer) {
+    reader_->skip_damage(true);
+  }
 
   status begin() override {
     written_.clear();
@@ -61,6 +63,13 @@ public:
     const std::function<bool(std::string_view, std::string_view)>& visit)
     override {
     return inner_->scan_backwards(table, from, to, visit);
+  }
+  void skip_damage(bool skips) override {
+    inner_->skip_damage(skips);
+  }
+  void mark_damage(storage::table_id table,
+                   const storage::damaged_range& x) override {
+    inner_->mark_damage(table, x);
   }
 
 private:

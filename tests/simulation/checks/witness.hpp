@@ -101,6 +101,10 @@ public:
   bool disk_is_full() override {
     return inner_.disk_is_full();
   }
+  std::vector<storage::damaged_range>
+  damaged_rows(storage::table_id table) const override {
+    return inner_.damaged_rows(table);
+  }
   void checkpoint() override {
     inner_.checkpoint();
   }

@@ -142,7 +142,7 @@ private:
       found_.push_back(text.substr(text.find(' ', text.find(' ') + 1) + 1));
     } else if (what == "covered") {
       std::string pairs;
-      in >> pairs;
+      std::getline(in, pairs);
       out.sum.covered.add_encoded(pairs);
     } else {
       scenario_result r;

@@ -136,11 +136,11 @@ void change_operator::cover(const feature_set& policies,
   for (const auto& x : scratch_)
     for (auto removes : {false, true})
       if (x.is_resetting(removes)) {
-        together = faults;
-        together.insert({feature_of(x.policy()), removes
-                                                   ? feature::remove_keyspace
-                                                   : feature::empty_keyspace});
-        out.note(together);
+        auto reset
+          = removes ? feature::remove_keyspace : feature::empty_keyspace;
+        out.note({feature_of(x.policy()), reset});
+        for (auto fault : faults)
+          out.note({fault, reset});
       }
 }
 

@@ -37,6 +37,11 @@ public:
     return in_effect_;
   }
 
+  /// The node that has got an old copy of its disk in this period.
+  std::optional<host> restored_node() const {
+    return restored_ ? std::optional{restored_->node} : std::nullopt;
+  }
+
 private:
   struct saved_disk {
     feature kind;

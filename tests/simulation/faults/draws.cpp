@@ -50,7 +50,8 @@ cluster_options draw_cluster(sim_net& net, const scenario_options& options) {
   cluster_options result;
   result.planted = options.planted;
   result.shards = 1 + net.random()() % 2;
-  result.has_tiny_pieces = options.linearizable && options.seed % 2 == 0;
+  if (options.linearizable && options.seed % 2 == 0)
+    result.piece_bytes = tiny_piece_bytes;
   result.max_workers = options.seed / 2 % 3 == 0 ? 1 : 3;
   result.shape = options.clement ? make_layout(5, false, false)
                                  : draw_layout(net.random());

@@ -1,9 +1,11 @@
 #include "covey/tests/simulation/faults/mixed_draw.hpp"
 
 #include "covey/tests/simulation/faults/change_operator.hpp"
+#include "covey/tests/simulation/faults/mechanism_mix.hpp"
 #include "covey/tests/simulation/world/mixed_load.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace covey::simulation {
 
@@ -21,12 +23,16 @@ void add_mixed_keyspaces(sim_net& net, const feature_set& drawn,
     ks.name = std::move(name);
     ks.policy = policy;
     ks.partitions = ks.is_linearizable() ? 1U << net.random()() % 3 : 1;
+    ks.layout.may_split = ks.is_linearizable() && has_mechanisms(drawn);
     epoch->keyspaces.push_back(ks);
   };
   for (auto policy : policies_in(drawn))
     add(scratch_keyspace::name_for(policy), policy);
   if (drawn.count(feature::mergeable) > 0)
     add(mergeable_keyspace, core::conflict_policy::mergeable);
+  if (has_mechanisms(drawn))
+    epoch->keyspaces.push_back(
+      draw_bank_keyspace(net, epoch->keyspaces.front(), drawn));
   std::sort(epoch->keyspaces.begin(), epoch->keyspaces.end(),
             [](const auto& x, const auto& y) {
               return x.name < y.name;
@@ -41,7 +47,7 @@ feature_set draw_features(sim_net& net) {
   feature_set result;
   while (policies_in(result).empty()) {
     result.clear();
-    for (size_t i = 0; i < feature_count; ++i) {
+    for (size_t i = 0; i < static_cast<size_t>(feature::damage); ++i) {
       auto x = static_cast<feature>(i);
       if (net.chance(dimension_of(x) == dimension::fault ? 25 : 40))
         result.insert(x);
@@ -50,8 +56,31 @@ feature_set draw_features(sim_net& net) {
   return result;
 }
 
+feature_set draw_features_with_mechanisms(sim_net& net) {
+  // By dimension.
+  constexpr std::array<uint32_t, 4> percents{25, 15, 15, 75};
+  feature_set result;
+  while (!has_mechanisms(result)) {
+    result = {feature::linearizable};
+    for (size_t i = 0; i < feature_count; ++i) {
+      auto x = static_cast<feature>(i);
+      if (net.chance(percents.at(static_cast<size_t>(dimension_of(x)))))
+        result.insert(x);
+    }
+  }
+  if (result.count(feature::restore) > 0)
+    result.insert(net.chance(50) ? feature::clean_copy : feature::live_copy);
+  return result;
+}
+
+bool has_mechanisms(const feature_set& drawn) {
+  return drawn.lower_bound(feature::damage) != drawn.end();
+}
+
 feature_set features_needed_by(planted_bug bug) {
   switch (bug) {
+    case planted_bug::abort_parts_after_damage:
+      return {feature::damage, feature::partition_split, feature::transaction};
     case planted_bug::keep_incarnation_in_doubt:
       return {feature::clean_copy};
     case planted_bug::build_on_doubt:
@@ -114,6 +143,10 @@ cluster_options draw_mixed_cluster(sim_net& net, const feature_set& drawn,
   result.sorted_runs = net.chance(30);
   result.distance = std::chrono::milliseconds{net.chance(50) ? 0 : 20};
   result.wrong_clocks = has_wrong_clocks(drawn);
+  // Smaller pieces would let few of the large values for eviction commit.
+  if (has(feature::pieces))
+    result.piece_bytes = has(feature::eviction) ? 2048 : 192;
+  result.has_bad_blocks = has(feature::damage) || has(feature::repair);
   result.purges = has(feature::purge);
   result.exchanges = result.purges || net.chance(30);
   result.moves = has(feature::weight);

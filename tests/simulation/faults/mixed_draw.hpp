@@ -11,6 +11,9 @@ namespace covey::simulation {
 /// Draws each policy, fault and change independently of all others. At least
 /// one policy is in the result.
 feature_set draw_features(sim_net& net);
+/// Also draws each mechanism independently, and fewer faults and changes.
+feature_set draw_features_with_mechanisms(sim_net& net);
+bool has_mechanisms(const feature_set& drawn);
 
 /// The features without which this bug cannot show; empty for the bugs of the
 /// other scenarios.

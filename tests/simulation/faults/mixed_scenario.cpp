@@ -5,6 +5,7 @@
 #include "covey/tests/simulation/faults/deposed_leader.hpp"
 #include "covey/tests/simulation/faults/disk_mishaps.hpp"
 #include "covey/tests/simulation/faults/filled_disks.hpp"
+#include "covey/tests/simulation/faults/mechanism_mix.hpp"
 #include "covey/tests/simulation/faults/merged_backup.hpp"
 #include "covey/tests/simulation/faults/mixed_draw.hpp"
 #include "covey/tests/simulation/faults/recovery.hpp"
@@ -26,7 +27,8 @@ constexpr std::chrono::seconds cleanup_limit{180};
 constexpr size_t max_periods = 2;
 
 history_rules mixed_rules(const cluster_options& x) {
-  return {x.shape.overlaps, 2 * x.skew_us, x.purges, x.losses};
+  return {x.shape.overlaps, 2 * x.skew_us, x.purges,
+          x.losses || x.has_bad_blocks};
 }
 
 class mixed_run {
@@ -41,7 +43,8 @@ public:
       changes_(net, cluster_, members_, scratch_, drawn_),
       mishaps_(net, cluster_, members_, drawn_),
       load_(sys, net, cluster_, log_, drawn_, [this] {
-        storm_.answered();
+        if (!is_in_lull())
+          storm_.answered();
       }) {
     storm_.set_kinds(fault_kinds_in(drawn_));
     auto clock_error_us = shape_.wrong_clocks ? UINT64_MAX : 4 * shape_.skew_us;
@@ -56,11 +59,16 @@ public:
                                 {feature::mergeable, mergeable_keyspace}})
       if (shape_.purges && drawn_.count(policy) > 0)
         recreated_.emplace_back(net, cluster_, caller_, name);
+    if (has_mechanisms(drawn_)) {
+      mechanisms_.emplace(net, cluster_, caller_, drawn_);
+      // A relay or a split needs seconds to get under way.
+      options_.duration *= 2;
+    }
   }
 
   scenario_result go() {
     // The last two steps would only slow down the search for a planted bug.
-    if (live_through_faults() && run_episodes()
+    if (live_through_faults() && !mechanisms_ && run_episodes()
         && options_.planted == planted_bug::none && fill_disks())
       await_nodes("after the faults", &mixed_run::find_leftovers);
     for (size_t i = 0; i < log_.puts().size(); ++i)
@@ -71,6 +79,10 @@ public:
       passes(line);
     result_.puts = load_.sent();
     result_.acknowledged = load_.acknowledged();
+    if (mechanisms_) {
+      result_.puts += mechanisms_->transfers().sent();
+      result_.acknowledged += mechanisms_->transfers().acknowledged();
+    }
     result_.gets = log_.gets();
     result_.crashes = storm_.crashes();
     result_.restarts = cluster_.restarts();
@@ -99,6 +111,8 @@ private:
     for (size_t period = 0; period < periods; ++period) {
       if (period > 0 && !await_first_purge())
         return false;
+      if (mechanisms_ && period == 0 && !passes(mechanisms_->prepare()))
+        return false;
       load_.start();
       if (period == 0)
         mishaps_.take_copies();
@@ -108,6 +122,8 @@ private:
         return false;
       for (const auto& line : load_.check())
         passes(line);
+      if (mechanisms_)
+        passes(mechanisms_->check());
     }
     for (auto& x : scratch_)
       passes(x.check());
@@ -140,10 +156,18 @@ private:
     return result;
   }
 
+  /// Mechanisms make little progress in a constant storm, so it then rests for
+  /// two seconds in every three.
+  bool is_in_lull() const {
+    return mechanisms_ && net_.now_us() / 1'000'000 % 3 != 0;
+  }
+
   void run_faults() {
     // Many faults would keep any change from being decided.
     changes_.begin_period();
     mishaps_.begin_period(options_.duration);
+    if (mechanisms_)
+      mechanisms_->begin_period(options_.duration);
     auto next_strike = net_.now();
     for (auto end = net_.now() + options_.duration; net_.now() < end;) {
       auto power_fails = net_.run_until(
@@ -155,11 +179,13 @@ private:
       if (power_fails)
         storm_.fail_power();
       if (net_.now() >= next_strike) {
-        storm_.strike();
+        is_in_lull() ? storm_.recover() : storm_.strike();
         next_strike = net_.now() + std::min(storm_.pause(), max_fault_pause);
       }
       changes_.act();
       mishaps_.act();
+      if (mechanisms_)
+        mechanisms_->act();
       for (auto& x : scratch_)
         x.take_lease();
       note_coverage();
@@ -172,12 +198,14 @@ private:
       struck.insert(feature_of(kind));
     if (auto mishap = mishaps_.in_effect())
       struck.insert(*mishap);
+    if (mechanisms_)
+      struck.merge(mechanisms_->take_active(mishaps_.restored_node()));
     changes_.cover(policies_, struck, result_.covered);
     if (!watch_purges())
       return;
     struck.insert(policies_.begin(), policies_.end());
-    struck.insert(feature::purge);
-    result_.covered.note(struck);
+    for (auto x : struck)
+      result_.covered.note({x, feature::purge});
   }
 
   /// Only the faults end: the cluster must repair everything else itself,
@@ -198,7 +226,8 @@ private:
       if (!x.exists() || x.is_resetting(true))
         return "cannot add " + x.name() + " again";
     }
-    return find_damage(cluster_.context(n));
+    auto found = mechanisms_ ? mechanisms_->find_unfinished(n) : "";
+    return found.empty() ? find_damage(cluster_.context(n)) : found;
   }
 
   std::string find_leftovers(host n) {
@@ -301,6 +330,7 @@ private:
   change_operator changes_;
   disk_mishaps mishaps_;
   mixed_load load_;
+  std::optional<mechanism_mix> mechanisms_;
   scenario_result result_;
 };
 
@@ -312,8 +342,10 @@ bool needs_mixed_scenario(planted_bug bug) {
 
 scenario_result run_mixed_scenario(caf::actor_system& sys, sim_net& net,
                                    const scenario_options& options) {
-  auto drawn = draw_features(net);
   auto needed = features_needed_by(options.planted);
+  auto drawn = options.mechanisms || has_mechanisms(needed)
+                 ? draw_features_with_mechanisms(net)
+                 : draw_features(net);
   if (!std::includes(drawn.begin(), drawn.end(), needed.begin(), needed.end()))
     return {};
   std::string names;

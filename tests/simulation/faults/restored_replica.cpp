@@ -39,11 +39,10 @@ std::optional<sim_cluster::disk_copy> restored_replica::take_copy(host n) {
   return result;
 }
 
-std::string
-restored_replica::remove_element(const std::string& mergeable_keyspace) {
+std::string restored_replica::remove_element(const std::string& keyspace) {
   constexpr auto key = "restored-set";
   auto view = cluster_.newest_view();
-  const auto& ks = *view->find_keyspace(mergeable_keyspace);
+  const auto& ks = *view->find_keyspace(keyspace);
   auto replicas = ks.at(core::slot_of(key, ks.hash_tags));
   if (replicas.homes != 3)
     return {};

@@ -75,7 +75,8 @@ public:
       return run_absent_carrier(sys_, net_, options_);
     if (options_.sick || options_.planted == planted_bug::ignore_fitness)
       return run_sick_scenario(sys_, net_, options_);
-    if (options_.mixed || needs_mixed_scenario(options_.planted))
+    if (options_.mixed || options_.mechanisms
+        || needs_mixed_scenario(options_.planted))
       return run_mixed_scenario(sys_, net_, options_);
     if (options_.rounds || breaks_updates(options_.planted))
       return run_update_scenario(sys_, net_, options_);

@@ -32,6 +32,8 @@ struct scenario_options {
   bool mergeable = false;
   /// Runs the scenario of mixed_scenario.hpp instead of the general one.
   bool mixed = false;
+  /// The same, with mechanisms instead of the episodes.
+  bool mechanisms = false;
   /// Runs the scenario of sick_scenario.hpp instead of the general one.
   bool sick = false;
   /// Runs the scenario of absent_carrier.hpp instead of the general one.

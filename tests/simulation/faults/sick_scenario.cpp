@@ -28,8 +28,7 @@ cluster_options draw_sick_cluster(sim_net& net, const scenario_options& options,
   auto is_small = fault != lasting_fault::kind::bridged_cut && net.chance(70);
   result.shape = make_layout(is_small ? 3 : 5, false, false);
   result.max_workers = net.chance(50) ? 1 : 3;
-  result.is_upgraded = true;
-  result.has_tiny_pieces = net.chance(25);
+  result.piece_bytes = net.chance(25) ? tiny_piece_bytes : 0;
   result.flush_time = std::chrono::milliseconds{4};
   result.sorted_runs = fault == lasting_fault::kind::hung_reads
                        || fault == lasting_fault::kind::slow_reads;
@@ -175,7 +174,7 @@ private:
     for (const auto& line : sick->failures)
       complain(line);
     // With tiny pieces, the median of a healthy cluster varies as much.
-    if (!cluster_.options().has_tiny_pieces
+    if (cluster_.options().piece_bytes == 0
         && sick->median_us() / max_slowdown > healthy->median_us())
       complain("the median write takes " + std::to_string(sick->median_us())
                + " us instead of " + std::to_string(healthy->median_us()));

@@ -29,8 +29,9 @@ mixed_load::mixed_load(caf::actor_system& sys, sim_net& net,
     auto& load = plain_.emplace();
     load.think = std::chrono::milliseconds{40};
     load.keyspace = !lww ? siblings_keyspace : !siblings ? lww_keyspace : "";
-    // A lost disk or another replication may drop a minority of the copies.
-    if (cluster.options().losses || cluster.options().replicates)
+    // Each of these may drop a minority of the copies.
+    if (const auto& x = cluster.options();
+        x.losses || x.replicates || x.has_bad_blocks)
       load.other_levels_percent = 0;
     load.ttl_percent = expiry ? 10 : 0;
     load.answered = on_success;

@@ -26,9 +26,6 @@ sim_cluster::sim_cluster(caf::actor_system& sys, sim_net& net,
     for (host to = 0; to < size(); ++to)
       if (members[from].data_centre != members[to].data_centre)
         net_.set_distance(from, to, options_.distance);
-  // A copy of the generator leaves the seed's other draws as they are.
-  if (auto random = net_.random(); options_.is_upgraded || random() % 4 != 0)
-    cluster_version_ = core::newest_epoch_format;
   for (host n = 0; n < size(); ++n) {
     make_disk(n);
     nodes_[n].who = members[n];
@@ -106,7 +103,7 @@ void sim_cluster::start(host n) {
   if (options_.reuses)
     node.context->members_before_reuse = 0;
   watch_membership(n);
-  node.context->cluster.version.current = cluster_version_;
+  node.context->cluster.version.current = core::newest_epoch_format;
   node.context->token_key = token_key();
   node.context->seed_hash = node.seed_hash;
   tell_who(n);

@@ -22,6 +22,8 @@ inline constexpr size_t small_reply_bytes = 64 << 10;
 /// Of a disk that `filled_disks` has filled.
 inline constexpr uint64_t small_reserve_bytes = 200'000;
 inline constexpr uint64_t short_retention_ms = 20'000;
+/// Even ordinary transactions are then logged in pieces.
+inline constexpr size_t tiny_piece_bytes = 48;
 
 struct cluster_options {
   layout shape;
@@ -62,10 +64,10 @@ struct cluster_options {
   /// Lowers the size limits and the retention of request IDs, so that a short
   /// run with little data reaches them.
   bool small_limits = false;
-  /// Ordinary transactions are logged in pieces and fragments.
-  bool has_tiny_pieces = false;
-  /// Otherwise a quarter of the seeds run an unfinished upgrade.
-  bool is_upgraded = false;
+  /// Not 0: Raft entries are logged in pieces and fragments of this size.
+  size_t piece_bytes = 0;
+  /// Blocks of the tables are damaged.
+  bool has_bad_blocks = false;
 };
 
 /// Whether a node's child with this name is a `disk_reader`.
@@ -342,8 +344,6 @@ private:
   witness& guard_;
   std::vector<sim_node> nodes_;
   uint32_t restarts_ = 0;
-  /// 0 in a quarter of the seeds, which run an unfinished upgrade.
-  uint32_t cluster_version_ = 0;
   /// Views take milliseconds, and all nodes come by the same: by the number of
   /// the epoch before, or zero, and their own.
   std::map<std::pair<uint64_t, uint64_t>, view_ptr> views_;

@@ -16,8 +16,6 @@ constexpr uint64_t linger_us = 500'000;
 constexpr uint64_t record_timeout_us = 1'000'000;
 constexpr uint64_t purging_interval_ms = 2'000;
 
-constexpr size_t tiny_piece_bytes = 48;
-
 // Of clusters with sorted runs.
 constexpr uint32_t miss_percent = 30;
 constexpr uint64_t pace_period_us = 200'000;
@@ -121,8 +119,8 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   }
   auto& partitions = result.partitions.partitions.replicas;
   partitions.rows = {16 << 10, 1 << 10, 300'000, 20};
-  if (options_.has_tiny_pieces)
-    partitions.execution.piece_bytes = tiny_piece_bytes;
+  if (options_.piece_bytes != 0)
+    partitions.execution.piece_bytes = options_.piece_bytes;
   // An operation on more than about 20 rows is long.
   partitions.execution.work.units_per_check = 8;
   partitions.execution.work.operation_us = UINT64_MAX;
