@@ -176,14 +176,15 @@ void kill_scripts(redis_call& call) {
   auto databases = call.host.databases().size();
   auto all = std::make_shared<progress>(progress{databases});
   for (size_t i = 0; i < databases; ++i)
-    keyspace_of(call.host, i).kill_scripts([all, done = call.done](reply x) {
-      if (!x.is_error() && x.number > 0)
-        all->result = reply::ok();
-      else if (x.is_error() && all->result.is_error())
-        all->result = std::move(x);
-      if (--all->left == 0)
-        done(std::move(all->result));
-    });
+    keyspace_of(call.host, i, holds_requests(call.client))
+      .kill_scripts([all, done = call.done](reply x) {
+        if (!x.is_error() && x.number > 0)
+          all->result = reply::ok();
+        else if (x.is_error() && all->result.is_error())
+          all->result = std::move(x);
+        if (--all->left == 0)
+          done(std::move(all->result));
+      });
 }
 
 void add_script_commands(command_rows& out) {
