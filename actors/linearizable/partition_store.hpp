@@ -53,6 +53,10 @@ public:
   /// Whether no replica of the node has the space, and only this store could
   /// have chosen it. It will not be chosen then.
   bool claim_unused(uint32_t space);
+  /// Whether the written state of the space's replica relies on its rows.
+  bool has_copy_in(uint32_t space) const {
+    return !copies_.at(space).state.missing;
+  }
 
   /// Adds a replica's output to the open transaction. May change `space`. A
   /// state in which only the applied index or the base has moved is stored

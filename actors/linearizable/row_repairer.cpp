@@ -73,12 +73,16 @@ row_repairer::target_in(const storage::damaged_range& range) {
     auto [from, to] = partition_key::within_space(space, first, range.to);
     auto partition = store.partition_in(space);
     const auto* replica = partition ? replicas_.find(*partition) : nullptr;
-    // A replica that is receiving a snapshot has no applied index yet.
-    if (from >= to
-        || (replica != nullptr
-              ? replica->raft().as_follower().missing().has_value()
-              : !store.claim_unused(space)))
+    if (from >= to || (replica == nullptr && !store.claim_unused(space)))
       continue;
+    if (replica != nullptr && replica->raft().as_follower().missing()) {
+      // A replica that is receiving a snapshot has no applied index yet.
+      if (replica->raft().as_follower().is_receiving_snapshot()
+          || store.has_copy_in(space))
+        continue;
+      // A retired replica stays so for ever. A snapshot would get a new space.
+      partition.reset();
+    }
     auto table_end = std::min(range.to, partition_key::row(space + 1, {}));
     return target{space, partition, from, to, std::move(table_end), is_lost};
   }
