@@ -1,6 +1,7 @@
 #include "covey/actors/linearizable/partition_clients.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/linearizable/transactions/transaction_driver.hpp"
 
 namespace covey {
@@ -25,6 +26,24 @@ uint64_t bytes_of_answer(const client_answer& x) {
 bool is_whole_operation(const client_op& op) {
   const auto* x = op.find<partition_operation>();
   return x != nullptr && x->is_whole;
+}
+
+/// A reader learns of a split from the feed, perhaps before this node does. Its
+/// request would then reach another partition, and get `cursor_lost`.
+bool reads_unknown_partition(const client_op& op, const core::keyspace& ks) {
+  const auto* feed = op.find<client_feed_read>();
+  if (feed == nullptr || !has_own_slot(op))
+    return false;
+  auto is_from_before_emptying
+    = feed->after.era > core::position_after_split.era
+      && feed->after.era < ks.instance;
+  return !is_from_before_emptying
+         && core::is_future_label(ks, op.as<page_read>().slot);
+}
+
+uint64_t time_to_give_up_us(const client_op& op, uint64_t now_us) {
+  auto left_us = op.deadline_us - std::min(op.deadline_us, now_us);
+  return op.deadline_us - std::min(founding_margin_us, left_us / 4);
 }
 
 /// Lets the leader check that `op` was routed by the current ranges.
@@ -100,6 +119,10 @@ void partition_clients::route(const client_asker_actor& from, client_op&& op,
     return refuse(from, op, errc::unavailable,
                   "the keyspace has not been created yet, which needs a "
                   "majority of the members; start them");
+  if (reads_unknown_partition(op, *ks)) {
+    give_up_us = give_up_us != 0 ? give_up_us : time_to_give_up_us(op, now_us);
+    return waiting_.push_back({from, std::move(op), give_up_us});
+  }
   auto partition = partition_of(op, *ks);
   if (auto worker = core::worker_of(partition, node_->worker.count());
       worker != node_->worker.index) {
@@ -216,9 +239,8 @@ void partition_clients::route_again(uint64_t id, const core::cluster_view& view,
   if (refused.awaited)
     feed_waits_.begin(*refused.awaited, id, nullptr);
   auto& [op, partition, give_up_us] = *refused.routed;
-  auto left_us = op.deadline_us - std::min(op.deadline_us, node_->wall_us());
   if (give_up_us == 0)
-    give_up_us = op.deadline_us - std::min(founding_margin_us, left_us / 4);
+    give_up_us = time_to_give_up_us(op, node_->wall_us());
   const auto* ks = view.find_keyspace(op.keyspace);
   if (ks != nullptr && partition_of(op, *ks).index != partition.index)
     return route(refused.from, std::move(op), view, now_ms, give_up_us);

@@ -46,11 +46,15 @@ uint32_t take_partition_id(keyspace& ks) {
   }
 }
 
+bool is_label_due_soon(const keyspace& ks, uint32_t label) {
+  auto next = (ks.partitions + ks.layout.targets_founded) % slot_count;
+  return (label + slot_count - next) % slot_count < label_reuse_distance;
+}
+
 /// Keeps the label of a merge's source from being reused soon.
 void skip_label(keyspace& ks, uint32_t label) {
   auto& skipped = ks.layout.skipped_labels;
-  auto next = (ks.partitions + ks.layout.targets_founded) % slot_count;
-  if ((label + slot_count - next) % slot_count < label_reuse_distance
+  if (is_label_due_soon(ks, label)
       && std::find(skipped.begin(), skipped.end(), label) == skipped.end())
     skipped.push_back(label);
 }
@@ -337,6 +341,17 @@ std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
       || !why_ranges_cannot_change(ks).empty())
     return std::nullopt;
   return begin_merge{ks.name, partition};
+}
+
+bool is_future_label(const keyspace& ks, uint32_t label) {
+  const auto& layout = ks.layout;
+  if (!layout.is_ordered || range_around(ks, label).first == label)
+    return false;
+  const auto& skipped = layout.skipped_labels;
+  return (layout.pending && layout.pending->target.first_slot == label)
+         || (is_label_due_soon(ks, label)
+             && std::find(skipped.begin(), skipped.end(), label)
+                  == skipped.end());
 }
 
 bool may_reuse_labels(const keyspace& ks) {

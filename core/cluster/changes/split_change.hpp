@@ -44,6 +44,10 @@ std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
 /// Whether the next split or merge might lead to `reuses_labels`.
 bool may_reuse_labels(const keyspace& ks);
 
+/// Whether a later epoch may give this label of an ordered keyspace to a new
+/// partition. A label that a merge has freed recently is not such a label.
+bool is_future_label(const keyspace& ks, uint32_t label);
+
 /// What has happened to the splits of a keyspace; empty if nothing has.
 std::string split_difference(const keyspace& from, const keyspace& to);
 

@@ -195,6 +195,16 @@ CAF_TEST(splits reuse the labels that have been free for long) {
   CAF_CHECK_EQUAL(call({"get", "i"}).text, "i");
 }
 
+CAF_TEST(a label is in the future until its split is published) {
+  CAF_CHECK(!is_future_label(ks(), 0) && is_future_label(ks(), 1));
+  decide(begin_split{"default", {}, {}, "m"});
+  CAF_CHECK(is_future_label(ks(), 1) && is_future_label(ks(), 2));
+  publish();
+  CAF_CHECK(!is_future_label(ks(), 1));
+  merge(1);
+  CAF_CHECK(!is_future_label(ks(), 1) && is_future_label(ks(), 2));
+}
+
 CAF_TEST(the longest boundaries fit into the logged settings) {
   for (auto first : {'a', 'z'})
     split_after(std::string(1000, first));
