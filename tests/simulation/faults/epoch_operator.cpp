@@ -23,9 +23,12 @@ core::alter_keyspace draw_replication(sim_net& net,
   core::alter_keyspace result;
   result.name = siblings_keyspace;
   result.together = true;
-  // With fewer than three replicas, a lost disk needs `covey accept-loss`.
+  // With fewer than three replicas, a lost disk needs `covey accept-loss`, and
+  // bad blocks on two nodes can destroy all copies.
+  auto needs_three
+    = cluster.options().losses || cluster.options().has_bad_blocks;
   while (!result.replication
-         || (cluster.options().losses && result.replication->replicas() < 3))
+         || (needs_three && result.replication->replicas() < 3))
     result.replication
       = core::parse_replication(all[net.random()() % all.size()]);
   return result;

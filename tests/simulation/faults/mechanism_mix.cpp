@@ -54,8 +54,11 @@ core::keyspace mechanism_mix::bank() const {
 }
 
 wire::PutRequest mechanism_mix::next_filler() {
-  auto result = make_put(bank_keyspace, "filler" + std::to_string(++fillers_),
-                         std::string(filler_bytes, '.'));
+  // With one hash tag, they exceed the quota even while the leaders know
+  // nothing of the other partitions, as after a split.
+  auto result
+    = make_put(bank_keyspace, "filler{0}" + std::to_string(++fillers_),
+               std::string(filler_bytes, '.'));
   result.set_ttl_ms(uint64_t{24} * 3'600'000);
   return result;
 }

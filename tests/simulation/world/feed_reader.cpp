@@ -12,7 +12,7 @@ wire::ScanRequest bank_feed_query(uint32_t slot, wire::FeedQuery::Kind kind) {
   wire::ScanRequest result;
   result.set_keyspace(bank_keyspace);
   result.set_slot(slot);
-  // Only the accounts and receipts have hash tags.
+  // Only the keys of accounts and receipts begin with a hash tag.
   result.set_prefix("{");
   result.set_max_bytes(8 << 10);
   result.mutable_feed()->set_kind(kind);

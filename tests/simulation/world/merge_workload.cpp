@@ -65,8 +65,9 @@ void merge_workload::start() {
 }
 
 bool merge_workload::needs_quorum() const {
-  // A lost disk or a change of replication may drop a minority of the copies.
-  return cluster_.options().losses || cluster_.options().replicates;
+  // Each of these may drop a minority of the copies.
+  const auto& x = cluster_.options();
+  return x.losses || x.replicates || x.has_bad_blocks;
 }
 
 core::consistency merge_workload::draw_level() {
