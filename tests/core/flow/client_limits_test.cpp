@@ -286,7 +286,7 @@ struct copying_commands {
       in_flight = window.reserve(memory, 2 * mb);
       return sent.push_back(id);
     }
-    window.wait([this, id](const request_failure* failure) {
+    window.wait([this, id](const covey::request_failure* failure) {
       if (failure != nullptr)
         failed.push_back(id);
       else
