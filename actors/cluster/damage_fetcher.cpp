@@ -60,9 +60,25 @@ void damage_fetcher::begin_pass() {
     cx_.with.engine->report_unrepairable_damage();
     queue_.clear();
   }
+  resume_after_losses();
   is_in_pass_ = !queue_.empty();
   if (is_in_pass_ && retries_lost)
     next_lost_pass_ms_ = cx_.now_ms() + lost_pass_pause_ms;
+}
+
+void damage_fetcher::resume_after_losses() {
+  for (const auto& [shard, key] : lost_keys_) {
+    if (open_patches_ != 0 || !cx_.with.engine->damaged_rows(shard).empty())
+      continue;
+    // Every complete patch makes the shard read its skipped slots again.
+    part x;
+    x.range = {{key, key}, shard};
+    x.deadline_us = cx_.node->wall_us() + cx_.config.patience_us;
+    record_patch patch;
+    patch.to = key;
+    patch.is_complete = true;
+    send_patch(x, std::move(patch));
+  }
 }
 
 void damage_fetcher::end_pass() {
@@ -217,10 +233,14 @@ void damage_fetcher::send_patch(const part& x, record_patch patch) {
   patch.watermark_ms = x.watermark_ms;
   auto has_good_copy = std::any_of(x.pages.begin(), x.pages.end(),
                                    std::mem_fn(&core::range_page::is_complete));
+  if (!patch.is_complete)
+    lost_keys_.try_emplace(x.range.shard, x.range.from);
   auto done
     = [this, rest = x.range, is_fetched = patch.is_complete && has_good_copy](
         const std::string& end) mutable {
         --open_patches_;
+        if (!end.empty() && rest.from == rest.to)
+          lost_keys_.erase(rest.shard);
         if (!end.empty() && is_fetched) {
           has_repaired_ = true;
           ++cx_.node->worker.counters.damage_repaired_ranges;

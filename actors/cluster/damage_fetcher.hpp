@@ -47,6 +47,9 @@ private:
   };
 
   void begin_pass();
+  /// The engine can end a loss by itself. This then sends the shard an empty
+  /// patch, so that anti-entropy repair resumes in the slots of that loss.
+  void resume_after_losses();
   void end_pass();
   void pump();
   /// Starts the first part of `range`, and returns the rest.
@@ -63,6 +66,8 @@ private:
   uint64_t last_id_ = first_id;
   size_t open_patches_ = 0;
   bool is_in_pass_ = false;
+  /// By shard: a key that was lost, until the shard has resumed.
+  std::map<uint32_t, std::string> lost_keys_;
   bool has_repaired_ = false;
   uint64_t next_pass_ms_ = 0;
   uint64_t next_lost_pass_ms_ = 0;

@@ -175,6 +175,7 @@ class DamagedBlocksTest(RedisCase):
         self.await_repairs(cluster)
         replies = run_all(ports["n3"], (["GET", x] for x in values))
         self.assertEqual([x for x, y in zip(values, replies) if y != values[x]], [])
+        wait_until(lambda: cluster.covey("repair").code == 0, WAIT_SECONDS, "anti-entropy repair")
         self.assertEqual(list(cluster.home.glob("*.lost-*")), [])
 
     def check_misplaced_blocks(self, keyspaces):
