@@ -1,7 +1,7 @@
 #include "covey/core/linearizable/page_reader.hpp"
 
 #include "covey/core/linearizable/place_spans.hpp"
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/head_scan.hpp"
 #include "covey/core/linearizable/rows/patch_rows.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
@@ -119,16 +119,22 @@ void add_collection(database& db, const page_request& x, const std::string& key,
                               : std::min(limits.bytes_written / 2,
                                          max_whole_collection_bytes);
   collection_part part{max_rows, max_bytes};
-  page.next_element_cursor = read_part(db, head, x.element_cursor, part);
+  // For the same reason they keep the expired fields, which have their times.
+  page.next_element_cursor
+    = x.in_parts ? read_part(db, head, x.element_cursor, part)
+                 : read_unexpired_part(db, head, x.element_cursor, part);
   if (page.next_element_cursor != 0 && !x.in_parts)
     return db.fail(operation_status::too_large,
                    "key '" + key + "' is a " + to_string(head.kind) + " of "
                      + std::to_string(head.size)
                      + " elements, too large for one value; use 'covey "
                        "backup', or read it in ranges");
-  page.entries.push_back({key,
-                          {encode_items(part.sorted_items(), head.kind),
-                           head.version, head.expires_at_ms}});
+  auto items = part.sorted_items();
+  // A hash goes with its last field.
+  if (items.empty() && !x.in_parts && head.field_expiry_ms != 0)
+    return;
+  page.entries.push_back(
+    {key, {encode_items(items, head.kind), head.version, head.expires_at_ms}});
 }
 
 void add_patch(database& db, const page_request& x, std::string_view spans,

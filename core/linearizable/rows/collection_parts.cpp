@@ -50,19 +50,10 @@ void add_part(database& db, key_head& head, const collection_items& items) {
 
 std::string pack_collection(database& db, const key_head& head) {
   collection_part all;
-  read_part(db, head, 0, all);
+  read_unexpired_part(db, head, 0, all);
   if (db.status() != operation_status::ok)
     return encode_items({}, head.kind);
-  auto items = all.sorted_items();
-  if (head.field_expiry_ms != 0) {
-    auto has_expired
-      = [now_ms = hash_fields{db, head}.now_ms()](const auto& x) {
-          return decode_hash_value(x.second).has_expired(now_ms);
-        };
-    items.erase(std::remove_if(items.begin(), items.end(), has_expired),
-                items.end());
-  }
-  return encode_items(items, head.kind);
+  return encode_items(all.sorted_items(), head.kind);
 }
 
 void store_collection(database& db, std::string_view key, value_kind kind,

@@ -4,6 +4,16 @@
 
 namespace covey::core {
 
+namespace {
+
+/// Decodes the stored values of the items from `first` on.
+void decode_hash_values(collection_items& items, size_t first) {
+  for (auto i = first; i < items.size(); ++i)
+    items[i].second = decode_hash_value(items[i].second).bytes;
+}
+
+} // namespace
+
 hash_fields::hash_fields(database& db, const std::optional<key_head>& head)
   : rows_(db, value_kind::hash, head),
     now_ms_(db.context().may_expire ? db.context().now_ms : 0) {
@@ -11,8 +21,10 @@ hash_fields::hash_fields(database& db, const std::optional<key_head>& head)
     return;
   if (head->has_expired_fields)
     now_ms_ = std::max(now_ms_, head->field_expiry_ms);
-  if (head->field_expiry_ms <= now_ms_)
-    expired_ = std::min(rows_.expiries.count_until(*head, now_ms_), head->size);
+  if (head->field_expiry_ms > now_ms_)
+    return;
+  expired_ = std::min(rows_.expiries.count_until(*head, now_ms_), head->size);
+  rows_.hide_expired(now_ms_);
 }
 
 std::optional<hash_value>
@@ -51,37 +63,31 @@ bool hash_fields::erase(std::string_view field) {
   return (expired_ == 0 || find_with_expiry(field)) && rows_.erase(field);
 }
 
-void hash_fields::keep_unexpired(collection_items& items, size_t first) const {
-  auto kept = first;
-  for (auto i = first; i < items.size(); ++i)
-    if (auto x = decode_hash_value(items[i].second); !x.has_expired(now_ms_))
-      items[kept++] = {items[i].first, x.bytes};
-  items.resize(kept);
-}
-
 collection_items hash_fields::all() {
   auto result = rows_.all();
-  keep_unexpired(result, 0);
+  decode_hash_values(result, 0);
   return result;
 }
 
 collection_items hash_fields::sample(size_t count, uint64_t random) {
-  count = std::min(count, size());
-  // Larger samples make up for the expired fields in them.
-  for (auto drawn = count;; drawn = std::min(4 * drawn, count + expired_)) {
-    auto result = rows_.sample(drawn, random);
-    keep_unexpired(result, 0);
-    if (result.size() >= count || drawn == count + expired_)
-      return result.size() > count ? draw(result, count, random) : result;
-  }
+  auto result = rows_.sample(std::min(count, size()), random);
+  decode_hash_values(result, 0);
+  return result;
 }
 
 uint64_t hash_fields::page(uint64_t cursor, size_t count,
                            collection_items& out) {
   auto first = out.size();
   auto next = rows_.page(cursor, count, out);
-  keep_unexpired(out, first);
+  decode_hash_values(out, first);
   return next;
+}
+
+uint64_t read_unexpired_part(database& db, const key_head& head,
+                             uint64_t cursor, collection_part& out) {
+  return head.field_expiry_ms != 0
+           ? hash_fields{db, head}.rows_.read_part(cursor, out)
+           : read_part(db, head, cursor, out);
 }
 
 bool expire_fields(database& db, std::string_view key, const key_head& head) {

@@ -43,9 +43,8 @@ public:
   }
 
 private:
-  /// Drops the expired ones of the items from `first` on, and decodes the rest.
-  void keep_unexpired(collection_items& items, size_t first) const;
-
+  friend uint64_t read_unexpired_part(database& db, const key_head& head,
+                                      uint64_t cursor, collection_part& out);
   friend bool expire_fields(database& db, std::string_view key,
                             const key_head& head);
 
@@ -54,6 +53,11 @@ private:
   /// The stored fields that have expired.
   size_t expired_ = 0;
 };
+
+/// As `read_part`, for a collection of any kind, without the expired fields of
+/// a hash.
+uint64_t read_unexpired_part(database& db, const key_head& head,
+                             uint64_t cursor, collection_part& out);
 
 /// For `database::find`, once the `field_expiry_ms` of a hash has passed. Logs
 /// that its fields have expired, and deletes a bounded number of them. Returns

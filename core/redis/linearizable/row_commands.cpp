@@ -233,7 +233,7 @@ reply copy(database& db, const command_line& line) {
     return reply::integer(1);
   }
   collection_part all;
-  read_part(db, *source, 0, all);
+  read_unexpired_part(db, *source, 0, all);
   store_collection(db, line[2], source->kind, all.sorted_items(),
                    source->expires_at_ms);
   return reply::integer(1);

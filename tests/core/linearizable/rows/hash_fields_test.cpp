@@ -122,6 +122,37 @@ CAF_TEST(a native read omits expired fields whose rows are still stored) {
   CAF_CHECK_EQUAL(items.value_or(collection_items{}).size(), 1U);
 }
 
+CAF_TEST(expired fields count against no limit of a reader) {
+  add_key_commands();
+  fill(0, 5000, context.now_ms + 10);
+  call({"hset", "h", "kept", "v"});
+  commit();
+  context.now_ms += 10;
+  CAF_CHECK_EQUAL(length(), 1U);
+  commit();
+  context.limits.bytes_returned = 10'000;
+  context.limits.bytes_held = 100'000;
+  context.limits.rows_read = 1'000;
+  CAF_CHECK_EQUAL(call({"hgetall", "h"}).items.size(), 2U);
+  for (const auto* command : {"hkeys", "hvals"})
+    CAF_CHECK_EQUAL(call({command, "h"}).items.size(), 1U);
+  CAF_CHECK_EQUAL(call({"hrandfield", "h", "5"}).items.size(), 1U);
+  size_t scanned = 0;
+  std::string cursor = "0";
+  do {
+    auto page = call({"hscan", "h", cursor, "count", "10000"});
+    CAF_REQUIRE_EQUAL(page.items.size(), 2U);
+    cursor = page.items[0].text;
+    scanned += page.items[1].items.size();
+  } while (cursor != "0");
+  CAF_CHECK_EQUAL(scanned, 2U);
+  auto value = transact({{}, {{key_step::kind::get, "h"}}}).steps.at(0).value;
+  CAF_CHECK(decode_items(value, value_kind::hash)
+            == (collection_items{{"kept", "v"}}));
+  CAF_CHECK_EQUAL(call({"copy", "h", "other"}).number, 1);
+  CAF_CHECK_EQUAL(call({"hkeys", "other"}).items.size(), 1U);
+}
+
 CAF_TEST(a hash goes at once with its last field) {
   fill(0, 5000, context.now_ms + 10);
   commit();
