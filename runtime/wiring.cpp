@@ -501,8 +501,11 @@ supervisor_config wire_node(caf::actor_system& sys,
     add("authenticator", &node_actors::start_authenticator).role
       = role::authenticator;
   // Before the links, so that their restarts do not disconnect Redis clients.
-  if (options.redis_port)
+  if (options.redis_port) {
+    auto first = tree.children.size();
     add_group("redis-gateway", &node_actors::start_redis_port, role::port);
+    tree.children[first].has_bus = true;
+  }
   for (size_t i = 0; i < options.ports.size(); ++i)
     add_group(options.ports[i]->protocol + std::string{"-gateway"},
               &node_actors::start_port, role::port, i);

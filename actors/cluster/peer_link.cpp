@@ -3,6 +3,7 @@
 #include "covey/actors/node/clock_ms.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/messages/bus_lifecycle.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -231,6 +232,9 @@ void peer_link_state::probe() {
           return;
         redial_.on_probed(refused, now_ms());
         self_->send(with_.gossiper, refused_atom::value, peer, refused);
+        if (with_.bus)
+          self_->send(caf::actor_cast<bus_lifecycle_actor>(with_.bus),
+                      refused_atom::value, peer, refused);
       },
       [this](const caf::error&) {
         is_probing_ = false;

@@ -1,25 +1,21 @@
 #include "covey/actors/linearizable/change_reporter.hpp"
 
-#include "covey/core/linearizable/rows/key_change.hpp"
+#include "covey/core/linearizable/rows/lost_changes.hpp"
 
 namespace covey {
 
 change_reporter::change_reporter(std::shared_ptr<change_queue> to,
                                  uint32_t keyspace)
   : to_(std::move(to)), keyspace_(keyspace) {
-  report_unknown_change();
+  if (is_wanted())
+    to_->add(keyspace_, {core::encode_change({})});
 }
 
 change_reporter::~change_reporter() {
-  report_unknown_change();
-}
-
-void change_reporter::report_unknown_change() {
-  if (!is_wanted())
-    return;
-  core::change_list changes;
-  changes.add({});
-  to_->add(keyspace_, changes.take_encoded());
+  if (is_wanted())
+    to_->add(keyspace_, {core::encode_change(uncommitted_.empty()
+                                               ? core::key_change{}
+                                               : core::lost_changes())});
 }
 
 void change_reporter::proposed(uint64_t index,

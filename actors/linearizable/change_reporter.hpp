@@ -10,6 +10,7 @@ namespace covey {
 
 /// Lasts for one term. A leader cannot report the entries that commit after its
 /// term, so both the start and the end of a term count as an unknown change.
+/// The end counts as a loss if such entries may exist.
 class change_reporter {
 public:
   change_reporter(std::shared_ptr<change_queue> to, uint32_t keyspace);
@@ -24,8 +25,6 @@ public:
   void applied(uint64_t index);
 
 private:
-  void report_unknown_change();
-
   std::shared_ptr<change_queue> to_;
   uint32_t keyspace_;
   std::deque<std::pair<uint64_t, std::vector<std::string>>> uncommitted_;

@@ -1,5 +1,6 @@
 #include "covey/actors/node/supervisor.hpp"
 
+#include "covey/messages/bus_lifecycle.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/messages/worker_proxy.hpp"
 
@@ -16,6 +17,8 @@ constexpr size_t max_reason_bytes = 512;
 constexpr auto handover_timeout = std::chrono::seconds{2};
 /// It needs an epoch, and so several syncs on a majority of the members.
 constexpr auto cache_handover_timeout = std::chrono::seconds{5};
+/// Only a stalled peer takes longer to acknowledge the end of the message log.
+constexpr auto log_end_timeout = std::chrono::seconds{1};
 
 } // namespace
 
@@ -157,8 +160,24 @@ void supervisor_state::hand_over_partitions() {
     if (!all)
       node->log->warn("supervisor: shutting down while leading partitions "
                       "that no other replica has taken over");
-    drain_shards();
+    end_message_log();
   });
+}
+
+void supervisor_state::end_message_log() {
+  for (size_t i = 0; i < children.size(); ++i)
+    if (config.children[i].has_bus)
+      return self
+        ->request(caf::actor_cast<bus_lifecycle_actor>(children[i]),
+                  log_end_timeout, end_log_atom::value)
+        .then(
+          [this](bool) {
+            drain_shards();
+          },
+          [this](const caf::error&) {
+            drain_shards();
+          });
+  drain_shards();
 }
 
 void supervisor_state::drain_shards() {

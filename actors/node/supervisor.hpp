@@ -48,6 +48,8 @@ struct child_spec {
   core::uuid member{};
   /// So many children before this one belong to its group, and restart with it.
   uint32_t earlier_in_group = 0;
+  /// It is the Redis gateway that talks to the other nodes.
+  bool has_bus = false;
 };
 
 struct supervisor_config {
@@ -88,6 +90,8 @@ struct supervisor_state {
   void drain_ports();
   void drain_gateways();
   void hand_over_partitions();
+  /// Lets the peers know that they have all messages and changes of this node.
+  void end_message_log();
   void drain_shards();
   /// Drains all children with `role`. `done` learns whether all have succeeded.
   void drain_all(child_spec::kind role, caf::timespan timeout,

@@ -1,6 +1,7 @@
 #include "covey/actors/redis/command_outcomes.hpp"
 
 #include "covey/actors/redis/port_monitor.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 
 namespace covey::redis {
@@ -42,6 +43,22 @@ void end_command(redis_host& host, const counted_command& x,
     host.end_request(x.database, ended);
 }
 
+/// The messages of a script or block return with its result, so they are lost
+/// if it commits although the port has given up.
+void report_lost_messages(redis_host& host, const started_command& x,
+                          const core::reply& error) {
+  auto may_publish = [&host](const counted_command& y, bool is_queued) {
+    return (y.spec->has(flag::script)
+            || (is_queued && y.spec->has(flag::publishes)))
+           && has_leaders(host, host.keyspace_id_of(y.database));
+  };
+  auto has_messages = may_publish(x, false);
+  for (size_t i = 0; x.transaction && i < x.transaction->size(); ++i)
+    has_messages = has_messages || may_publish((*x.transaction)[i], true);
+  if (has_messages && error.as_failure().maybe_written)
+    host.pubsub().report_unknown_outcome();
+}
+
 } // namespace
 
 void count_outcome(redis_host& host, const started_command& x,
@@ -51,6 +68,8 @@ void count_outcome(redis_host& host, const started_command& x,
   // The time of a blocking command is mostly spent waiting for other clients.
   auto duration_us = x.spec->has(flag::blocking) ? 0 : now_us - x.started_us;
   end_command(host, x, result, duration_us);
+  if (result.is_error())
+    report_lost_messages(host, x, result);
   // Nil means that a watched key has changed, and nothing has run.
   if (!x.transaction || result.what == core::reply::kind::nil)
     return;

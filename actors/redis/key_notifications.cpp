@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/linearizable/rows/lost_changes.hpp"
 #include "covey/core/redis/function_catalog.hpp"
 
 #include <algorithm>
@@ -56,23 +57,22 @@ void key_notifications::settle() {
 void key_notifications::handle(peer_id from, const core::bus_record& x) {
   if (x.kind == core::bus_kind::change_interest) {
     exchange.receive_interest(from, x);
+  } else if (x.kind == core::bus_kind::logged_changes) {
+    deliver(from, static_cast<uint32_t>(x.number), x.body);
   } else {
     if (!exchange.receive_changes(from, x, now_ms()))
       invalidate_all();
-    deliver(core::change_exchange::keyspace_of(x), x.body, true);
+    deliver(from, core::change_exchange::keyspace_of(x), x.body);
   }
   settle();
 }
 
-void key_notifications::peer_lost(peer_id id) {
-  exchange.disconnect(id);
-  invalidate_all();
-}
-
-/// Such a member has no Redis port, runs an earlier release, or is stalled.
+/// Such a member has no Redis port, is stalled, or has neither a link nor a
+/// relay for its changes. Even without a link it may lead, and serve the reads
+/// of this node.
 bool key_notifications::has_silent_member() const {
   for (core::member_index m = 0; m < host_.view().members(); ++m)
-    if (m != host_.self() && host_.is_up(m)
+    if (m != host_.self() && (host_.is_up(m) || streams_.may_run(m))
         && !exchange.is_reporting(m, now_ms()))
       return true;
   return false;
@@ -108,11 +108,11 @@ bool key_notifications::resume() {
       auto next = leaders_->take().value_or(change_queue::item{});
       if (next.changes.empty()) {
         host_.count_lost_changes();
-        exchange.report_loss();
-        invalidate_all();
+        exchange.report_loss(now_ms());
+        host_.pubsub().report_loss(host_.self(), core::missed::changes);
       } else {
-        exchange.send(next.keyspace, next.changes);
-        deliver(next.keyspace, next.changes, false);
+        exchange.send(next.keyspace, next.changes, now_ms());
+        deliver(host_.self(), next.keyspace, next.changes);
       }
     }
     is_reading_ = false;
@@ -120,19 +120,29 @@ bool key_notifications::resume() {
   return true;
 }
 
-void key_notifications::deliver(uint32_t keyspace, std::string_view encoded,
-                                bool is_foreign) {
+void key_notifications::deliver(peer_id from, uint32_t keyspace,
+                                std::string_view encoded) {
   if (encoded.empty() || !exchange.wants_changes())
     return;
   auto changes = core::decode_changes(encoded);
   const auto& listens = host_.shared().has_subscribers;
   if (exchange.flags().is_active()
       && std::find(listens.begin(), listens.end(), true) != listens.end())
-    notify(keyspace, changes, is_foreign);
+    notify(keyspace, changes, from != host_.self());
   const auto& names = host_.databases();
-  if (std::any_of(names.begin(), names.end(), [&](const auto& name) {
-        return core::keyspace_id(name) == keyspace;
-      }))
+  if (keyspace != 0
+      && std::none_of(names.begin(), names.end(), [&](const auto& name) {
+           return core::keyspace_id(name) == keyspace;
+         }))
+    return;
+  // Release 0.6 does not say whether an unknown change had events.
+  auto is_loss = [&](const core::key_change& x) {
+    return x.what == core::key_change::action::unknown
+           && (core::is_loss(x) || !streams_.has_log(from));
+  };
+  if (std::any_of(changes.begin(), changes.end(), is_loss))
+    host_.pubsub().report_loss(from, core::missed::changes);
+  else
     invalidate(keyspace, std::move(changes));
 }
 

@@ -13,8 +13,9 @@ class key_notifications {
 public:
   using peer_id = core::message_bus::peer_id;
 
-  key_notifications(redis_host& host, core::message_bus& bus)
-    : exchange(bus), host_(host), bus_(bus) {}
+  key_notifications(redis_host& host, core::message_bus& bus,
+                    core::message_streams& streams)
+    : exchange(streams), host_(host), bus_(bus), streams_(streams) {}
 
   /// `leaders` has the changes of this node's leaders.
   void attach(std::shared_ptr<change_queue> leaders,
@@ -24,12 +25,17 @@ public:
   void start_tracking(std::function<void()> done);
 
   void handle(peer_id from, const core::bus_record& x);
-  void peer_lost(peer_id id);
+  /// Tells all tracking clients to empty their caches.
+  void invalidate_all();
   void tick();
   /// Reads the leaders' changes. Returns false if there was nothing to do.
   bool resume();
   /// Whether earlier changes must be delivered before more are read.
   bool is_congested() const;
+  /// Whether all changes of this node's leaders have been passed on.
+  bool is_idle() const {
+    return leaders_->empty();
+  }
 
   core::change_exchange exchange;
 
@@ -39,16 +45,16 @@ private:
   }
   void wait_until_settled(std::function<void()> done);
   void settle();
+  void deliver(peer_id from, uint32_t keyspace, std::string_view encoded);
   /// `is_foreign`: the leader is on another node.
-  void deliver(uint32_t keyspace, std::string_view encoded, bool is_foreign);
   void notify(uint32_t keyspace, const std::vector<core::key_change>& changes,
               bool is_foreign);
   void invalidate(uint32_t keyspace, std::vector<core::key_change> changes);
-  void invalidate_all();
   bool has_silent_member() const;
 
   redis_host& host_;
   core::message_bus& bus_;
+  const core::message_streams& streams_;
   std::shared_ptr<change_queue> leaders_ = std::make_shared<change_queue>();
   /// With their deadlines.
   std::deque<std::pair<uint64_t, std::function<void()>>> waiting_;

@@ -3,6 +3,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
 #include <algorithm>
@@ -81,6 +82,17 @@ bool may_receive(const redis_session& session, std::string_view keyspace) {
                                                   keyspace);
 }
 
+/// Whether a subscription can match the channel of a keyspace notification.
+bool may_match_events(channel_kind kind, std::string_view name) {
+  auto start = kind == channel_kind::pattern ? core::fixed_prefix(name) : name;
+  auto matches = [&](std::string_view prefix) {
+    return start.substr(0, prefix.size())
+           == (start.size() < name.size() ? prefix.substr(0, start.size())
+                                          : prefix);
+  };
+  return matches("__keyspace@") || matches("__keyevent@");
+}
+
 } // namespace
 
 local_subscribers::local_subscribers(redis_host& host, shared_port_state& node,
@@ -151,6 +163,49 @@ void local_subscribers::limit_backlog() {
   for (const auto& [bytes, id] : backlogs)
     if (backlog.exceeds(backlog.limit() / 4 * 3))
       host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
+}
+
+int64_t local_subscribers::close_all() {
+  std::set<uint64_t> clients;
+  for (const auto& [id, session] : host_.sessions()) {
+    // A client that gets only invalidations is told to empty its cache instead.
+    auto count = [this, client = id](channel_kind kind) {
+      return table.count_of(client, kind);
+    };
+    auto gets_only_invalidations
+      = count(channel_kind::plain) == 1 && count(channel_kind::pattern) == 0
+        && count(channel_kind::shard) == 0
+        && table.names_of(id, channel_kind::plain).front()
+             == "__redis__:invalidate";
+    if (table.contains(id) && !gets_only_invalidations)
+      clients.insert(id);
+  }
+  return close(clients, false);
+}
+
+int64_t local_subscribers::close_event_subscribers(bool is_foreign) {
+  std::set<uint64_t> clients;
+  for (auto kind : {channel_kind::plain, channel_kind::pattern})
+    for (const auto& [name, subscribers] : table.all(kind))
+      if (may_match_events(kind, name))
+        clients.insert(subscribers.begin(), subscribers.end());
+  return close(clients, is_foreign);
+}
+
+int64_t local_subscribers::close(const std::set<uint64_t>& clients,
+                                 bool spares_cluster_port) {
+  std::vector<std::shared_ptr<port_session>> closed;
+  for (auto id : clients) {
+    auto* session = host_.sessions().at(id);
+    const auto& state = session->state();
+    // The notices of Sentinel come from this node.
+    if (!state.closing && !state.client.is_on_sentinel_port
+        && !(spares_cluster_port && state.client.is_on_cluster_port))
+      closed.push_back(session->shared_from_this());
+  }
+  for (const auto& session : closed)
+    session->drain();
+  return static_cast<int64_t>(closed.size());
 }
 
 reply local_subscribers::report(const core::subscription_survey& survey,

@@ -35,11 +35,17 @@ public:
   /// that are furthest behind if the node holds too much.
   void limit_backlog();
 
+  // These two close connections after their pending output, and return how
+  // many. `is_foreign`: the missed events were those of another node's leader.
+  int64_t close_all();
+  int64_t close_event_subscribers(bool is_foreign);
+
   core::subscription_table table;
   /// The budget of unsent messages.
   core::budget_share backlog;
 
 private:
+  int64_t close(const std::set<uint64_t>& clients, bool spares_cluster_port);
   /// core::all_keyspaces if the ID is unknown.
   std::string_view name_of(uint32_t keyspace) const;
 

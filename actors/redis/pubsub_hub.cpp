@@ -21,18 +21,33 @@ constexpr size_t relay_overhead_bytes = 256;
 pubsub_hub::pubsub_hub(redis_host& host, shared_port_state& node,
                        uint32_t worker, std::function<bool()> is_busy)
   : everywhere(host, bus_, *node.subscribers), host_(host),
-    subscribers_(host, node, worker), surveys_(host, bus_),
-    changes_(host, bus_), tracking_(host, node.tracking_table_bytes),
-    broadcasts_([this] {
-      return !bus_.is_congested();
+    subscribers_(host, node, worker), streams_(bus_, stream_owner()),
+    surveys_(host, bus_), changes_(host, bus_, streams_),
+    tracking_(host, node.tracking_table_bytes), broadcasts_([this] {
+      return !bus_.is_congested() && streams_.may_publish();
     }),
     deliveries_([is_busy = std::move(is_busy)] {
       return !is_busy();
     }) {}
 
-void pubsub_hub::connect(peer_id id) {
+core::message_streams::owner pubsub_hub::stream_owner() {
+  core::message_streams::owner result;
+  result.deliver = [this](peer_id from, const core::bus_record& x) {
+    handle(from, x);
+  };
+  result.report_loss = [this](peer_id from, core::missed what) {
+    report_loss(from, what);
+  };
+  result.wants_changes = [this](peer_id id) {
+    return changes_.exchange.sends_to(id);
+  };
+  return result;
+}
+
+void pubsub_hub::connect(peer_id id, bool has_log) {
   disconnect(id);
   bus_.connect(id);
+  streams_.connect(id, has_log, now_ms());
   changes_.exchange.connect(id);
   const auto& view = host_.view();
   everywhere.exchange.connect(id, id >= view.members()
@@ -46,9 +61,39 @@ void pubsub_hub::disconnect(peer_id id) {
   if (std::find(peers.begin(), peers.end(), id) == peers.end())
     return;
   bus_.disconnect(id);
-  changes_.peer_lost(id);
+  streams_.disconnect(id);
+  // The peer's changes are now at least delayed.
+  changes_.invalidate_all();
   everywhere.exchange.disconnect(id);
   end_redirects(host_, id);
+}
+
+void pubsub_hub::report_loss(core::member_index source, core::missed what) {
+  changes_.invalidate_all();
+  auto closes_all = what == core::missed::messages_and_changes;
+  if (!closes_all && !changes_.exchange.flags().is_active())
+    return;
+  host_.workers().sum(
+    [closes_all, is_foreign = source != host_.self()](redis_host& worker) {
+      auto& subscribers = worker.pubsub().subscribers();
+      return closes_all ? subscribers.close_all()
+                        : subscribers.close_event_subscribers(is_foreign);
+    },
+    [this, source](int64_t count) {
+      if (count > 0 && on_closed)
+        on_closed(source, count);
+    });
+}
+
+void pubsub_hub::report_unknown_outcome() {
+  // A whole pipeline fails at once.
+  if (std::exchange(has_unknown_outcome_, true))
+    return;
+  host_.workers().post(port_workers::first, [](redis_host& first) {
+    auto& hub = first.pubsub();
+    hub.streams_.append({bus_kind::log_loss, 0, {}, {}}, hub.now_ms());
+    hub.report_loss(first.self(), core::missed::messages_and_changes);
+  });
 }
 
 void pubsub_hub::publish(publication x, result_to<int64_t> done) {
@@ -62,10 +107,11 @@ void pubsub_hub::publish(publication x, result_to<int64_t> done) {
 }
 
 void pubsub_hub::broadcast(publication_ptr x, result_to<int64_t> done) {
+  streams_.announce_messages(now_ms());
   broadcasts_.run([this, x = std::move(x), done = std::move(done)]() mutable {
     const auto& [channel, payload, is_sharded] = x->message;
-    bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message,
-                    x->keyspace, channel, payload});
+    auto kind = is_sharded ? bus_kind::shard_message : bus_kind::message;
+    streams_.broadcast({kind, x->keyspace, channel, payload}, now_ms());
     distribute(x, std::move(done));
   });
 }
@@ -129,8 +175,8 @@ void pubsub_hub::wake(uint32_t keyspace, const core::wake_notice& x) {
   if (x.member == host_.self())
     host_.blocked().commands.wake(keyspace, x.key);
   else
-    bus_.send(static_cast<peer_id>(x.member),
-              {bus_kind::wake, keyspace, x.key, {}});
+    streams_.send(static_cast<peer_id>(x.member),
+                  {bus_kind::wake, keyspace, x.key, {}});
 }
 
 bool pubsub_hub::publish_committed() {
@@ -180,7 +226,10 @@ int64_t pubsub_hub::take_deliveries(std::string_view channel) {
 
 bool pubsub_hub::resume() {
   subscribers_.limit_backlog();
-  auto has_work = deliveries_.resume(host_.slicer());
+  has_unknown_outcome_ = false;
+  // A peer's backlog comes before new messages.
+  auto has_work = streams_.flush();
+  has_work |= deliveries_.resume(host_.slicer());
   has_work |= broadcasts_.resume(host_.slicer());
   has_work |= publish_committed();
   has_work |= read_bus();
@@ -200,7 +249,10 @@ bool pubsub_hub::read_bus() {
   host_.slicer().run([this, may_read] {
     do
       bus_.consume([this](peer_id from, const core::bus_record& x) {
-        handle(from, x);
+        if (x.kind >= bus_kind::log_entry && x.kind <= bus_kind::relayed)
+          streams_.handle(from, x, now_ms());
+        else
+          handle(from, x);
       });
     while (may_read() && host_.slicer().has_time());
     is_reading_ = false;
@@ -222,6 +274,7 @@ void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
       return surveys_.handle_response(from, x);
     case bus_kind::change_interest:
     case bus_kind::key_changes:
+    case bus_kind::logged_changes:
       return changes_.handle(from, x);
     case bus_kind::subscribers:
     case bus_kind::subscribers_seen:
@@ -237,6 +290,8 @@ void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
       return handle_redirected(host_, from, x, [this, bytes = x.body.size()] {
         relayed_bytes_ -= bytes + relay_overhead_bytes;
       });
+    default:
+      return;
   }
 }
 

@@ -16,7 +16,7 @@
 namespace covey::redis {
 
 /// Every message passes through the first worker, which sends it to every
-/// connected node and to every worker that has subscribers. All subscribers of
+/// other node and to every worker that has subscribers. All subscribers of
 /// a node therefore see one order. Publishers wait for a busy node, but never
 /// for a subscriber.
 class pubsub_hub {
@@ -34,6 +34,9 @@ public:
   /// The first worker's host connects its peers and carries its frames.
   core::message_bus& bus() {
     return bus_;
+  }
+  core::message_streams& streams() {
+    return streams_;
   }
   cluster_surveys& surveys() {
     return surveys_;
@@ -63,10 +66,19 @@ public:
   /// Continues what has been waiting. Returns false if there was nothing to do.
   bool resume();
   // Only for the first worker: the link to a peer has begun or ended a session.
-  void connect(core::message_bus::peer_id id);
+  void connect(core::message_bus::peer_id id, bool has_log);
   void disconnect(core::message_bus::peer_id id);
+  /// Only for the first worker. Closes the connections of this node's
+  /// subscribers who may have missed something from `source`, and empties the
+  /// caches of its tracking clients.
+  void report_loss(core::member_index source, core::missed what);
+  /// An operation may have committed messages that will never be published.
+  /// Closes the connections of the subscribers of all nodes.
+  void report_unknown_outcome();
 
   cluster_subscribers everywhere;
+  /// Gets the number of connections that a `report_loss` has closed, if any.
+  std::function<void(core::member_index source, int64_t count)> on_closed;
 
 private:
   using peer_id = core::message_bus::peer_id;
@@ -93,12 +105,17 @@ private:
   /// Sends `x` to the subscribers of all workers.
   void distribute(const publication_ptr& x, result_to<int64_t> done);
   void deliver(publication_ptr x, result_to<int64_t> done);
+  core::message_streams::owner stream_owner();
+  uint64_t now_ms() const {
+    return host_.now_us() / 1000;
+  }
   void handle(peer_id from, const core::bus_record& x);
   void relay(const core::bus_record& x);
 
   redis_host& host_;
   local_subscribers subscribers_;
   core::message_bus bus_;
+  core::message_streams streams_;
   cluster_surveys surveys_;
   key_notifications changes_;
   client_tracking tracking_;
@@ -118,6 +135,8 @@ private:
   bool is_publishing_ = false;
   /// `read_bus` is running, or waiting for a time slice.
   bool is_reading_ = false;
+  /// `report_unknown_outcome` has been called in this turn.
+  bool has_unknown_outcome_ = false;
 };
 
 } // namespace covey::redis

@@ -1,14 +1,37 @@
 #include "covey/runtime/redis/bus_links.hpp"
 
+#include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <caf/send.hpp>
 
 namespace covey::runtime {
 
+namespace {
+
+/// The cluster version of release 0.7.0, whose nodes have a message log. They
+/// use it among themselves before the upgrade is finished.
+constexpr uint32_t first_version_with_log = 18;
+
+} // namespace
+
+bus_links::bus_links(redis::redis_host& host, node_context_ptr node)
+  : host_(host), hub_(host.pubsub()), bus_(hub_.bus()), node_(std::move(node)) {
+  if (node_->worker.index != redis::port_workers::first)
+    return;
+  hub_.streams().start(node_->self, host.random(), now_ms());
+  hub_.on_closed = [this](core::member_index source, int64_t count) {
+    node_->log->warn("redis-gateway: disconnecting {} subscribers, who may "
+                     "have missed messages or events from {}",
+                     count, node_->newest_view()->at(source).name);
+  };
+  note_members();
+}
+
 void bus_links::up(core::member_index peer, gossip_link_actor link) {
   links_[peer] = std::move(link);
-  hub_.connect(peer);
+  hub_.connect(peer, node_->cluster.peers[peer].versions.load().newest
+                       >= first_version_with_log);
 }
 
 void bus_links::down(core::member_index peer) {
@@ -16,14 +39,47 @@ void bus_links::down(core::member_index peer) {
   hub_.disconnect(peer);
 }
 
-void bus_links::drop_removed(const core::cluster_view& view) {
-  for (auto peer : bus_.peers())
-    if (peer >= view.members()
-        || view.at(peer).state == core::member_state::removed)
-      down(peer);
+void bus_links::note_members() {
+  const auto& view = host_.view();
+  auto is_removed = [&view](core::member_index m) {
+    return m >= view.members()
+           || view.at(m).state == core::member_state::removed;
+  };
+  // The link to a removed member stops without reporting it.
+  for (auto m : bus_.peers())
+    if (is_removed(m))
+      down(m);
+  for (core::member_index m = 0; m < view.members(); ++m) {
+    const auto& peer = node_->cluster.peers[m];
+    auto is_down = peer.health == static_cast<uint8_t>(core::health::down);
+    if (is_removed(m))
+      hub_.streams().remove_member(m);
+    else if (m != node_->self)
+      hub_.streams().note_member(m, {!is_down, peer.redis_port != 0}, now_ms());
+  }
+}
+
+void bus_links::tick() {
+  note_members();
+  hub_.streams().tick(now_ms());
+}
+
+void bus_links::end_log(std::function<void()> done) {
+  on_ended_ = std::move(done);
+}
+
+void bus_links::continue_ending() {
+  if (!hub_.changes().is_idle())
+    return;
+  if (!std::exchange(has_appended_end_, true))
+    hub_.streams().append({core::bus_kind::log_end, 0, {}, {}}, now_ms());
+  if (hub_.streams().is_acknowledged())
+    std::exchange(on_ended_, nullptr)();
 }
 
 void bus_links::flush() {
+  if (on_ended_)
+    continue_ending();
   for (auto& [peer, bytes] : bus_.take_frames(node_->wall_us() / 1000))
     caf::anon_send(links_.at(peer),
                    gossip_frame{peer, frame_kind::bus, std::move(bytes)});

@@ -12,20 +12,32 @@ namespace covey::runtime {
 
 class bus_links {
 public:
-  bus_links(redis::pubsub_hub& hub, node_context_ptr node)
-    : hub_(hub), bus_(hub.bus()), node_(std::move(node)) {}
+  bus_links(redis::redis_host& host, node_context_ptr node);
 
   void up(core::member_index peer, gossip_link_actor link);
   void down(core::member_index peer);
-  /// The link to a removed member stops without reporting it.
-  void drop_removed(const core::cluster_view& view);
+  /// Only for the first worker.
+  void tick();
+  /// The node is stopping. Calls `done` once the connected peers have all of
+  /// its messages and changes, and know that no more will follow.
+  void end_log(std::function<void()> done);
   void flush();
 
 private:
+  uint64_t now_ms() const {
+    return host_.now_us() / 1000;
+  }
+  void note_members();
+  void continue_ending();
+
+  redis::redis_host& host_;
   redis::pubsub_hub& hub_;
   core::message_bus& bus_;
   node_context_ptr node_;
   std::map<core::member_index, gossip_link_actor> links_;
+  /// Set from `end_log` until its `done` is called.
+  std::function<void()> on_ended_;
+  bool has_appended_end_ = false;
 };
 
 } // namespace covey::runtime

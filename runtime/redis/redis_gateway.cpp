@@ -3,6 +3,7 @@
 #include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/core/redis/resp_writer.hpp"
+#include "covey/messages/bus_lifecycle.hpp"
 
 namespace covey::runtime {
 
@@ -35,7 +36,7 @@ caf::behavior redis_gateway_state::start(
   pubsub_.emplace(*this, shared(), worker.index, [this] {
     return !broker_->has_fan_out_time();
   });
-  links_.emplace(*pubsub_, with.node);
+  links_.emplace(*this, with.node);
   if (is_first_worker(node())) {
     const auto& changes = node().cluster.partition_hosts.changes;
     changes->set_reader([address = actor->address()] {
@@ -89,6 +90,18 @@ caf::message_handler redis_gateway_state::handlers() {
     [this](peer_down_atom, uint16_t peer) {
       links_->down(peer);
       broker_->flush();
+    },
+    [this](refused_atom, uint16_t peer, bool is_refused) {
+      pubsub_->streams().note_refusal(peer, is_refused);
+    },
+    [this](end_log_atom) {
+      auto ended = self_->make_response_promise();
+      links_->end_log([ended]() mutable {
+        ended.deliver(true);
+      });
+      refresh();
+      broker_->flush();
+      return ended;
     },
     [this](tick_atom) {
       tick();
@@ -194,11 +207,12 @@ void redis_gateway_state::tick() {
   monitor_.own_keys.tick();
   monitor_.follow_threshold(config().slowlog_us);
   failover().tick();
-  if (is_first_worker(node()))
+  if (is_first_worker(node())) {
+    links_->tick();
     pubsub_->changes().tick();
+  }
   if (!broker_->sweep())
     return;
-  links_->drop_removed(view());
   monitor_.statistics.sample(node().wall_us() / 1000);
   scripts_->refresh();
   scripts_->functions.forget_unused();

@@ -1,16 +1,40 @@
 #include "covey/core/linearizable/rows/key_change.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/linearizable/rows/lost_changes.hpp"
 
 #include <utility>
 
 namespace covey::core {
 
+namespace {
+
+/// DO NOT CHANGE: it travels. Its first letter names no class of events.
+constexpr std::string_view label_of_loss = "-lost";
+
+} // namespace
+
+key_change lost_changes() {
+  key_change result;
+  result.label = label_of_loss;
+  return result;
+}
+
+bool is_loss(const key_change& x) {
+  return x.what == key_change::action::unknown && x.label == label_of_loss;
+}
+
+std::string encode_change(key_change x) {
+  change_list list;
+  list.add(std::move(x));
+  return list.take_encoded().front();
+}
+
 void change_list::add(key_change x) {
   if (bytes_ > max_bytes)
     return;
   bytes_ += sizeof(x) + x.key.size();
-  items_.push_back(bytes_ > max_bytes ? key_change{} : std::move(x));
+  items_.push_back(bytes_ > max_bytes ? lost_changes() : std::move(x));
 }
 
 std::vector<std::string> change_list::take_encoded() {
@@ -37,7 +61,7 @@ std::vector<key_change> decode_changes(std::string_view bytes) {
                  static_cast<value_kind>(in.u8()), std::string{in.bytes()},
                  std::string{in.bytes()}};
     if (!in.ok() || x.what > key_change::action::last_field_expired)
-      return {key_change{}};
+      return {lost_changes()};
     result.push_back(std::move(x));
   }
   return result;

@@ -4,14 +4,15 @@
 #pragma once
 
 #include "covey/core/redis/keyspace_events.hpp"
-#include "covey/core/redis/pubsub/message_bus.hpp"
+#include "covey/core/redis/pubsub/message_streams.hpp"
 
 namespace covey::core {
 
-/// Each node tells its peers whether it wants changes. The records that it then
-/// gets from a peer are numbered, and continue as heartbeats while nothing
-/// changes, so the node notices every loss. Nothing is sent until a node of the
-/// cluster wants changes. All times are monotonic.
+/// Each node tells its peers whether it wants changes. It then gets them from
+/// each peer's log, and numbered heartbeats that tell it that the peer records
+/// them. With a node of release 0.6, the changes travel in those numbered
+/// records instead. Nothing is sent until a node of the cluster wants changes.
+/// All times are monotonic.
 class change_exchange {
 public:
   using peer_id = message_bus::peer_id;
@@ -20,7 +21,7 @@ public:
   /// A peer that sends nothing for this long does not report its changes.
   static constexpr uint64_t silence_ms = 2'000;
 
-  explicit change_exchange(message_bus& bus) : bus_(bus) {}
+  explicit change_exchange(message_streams& streams) : streams_(streams) {}
 
   const notification_flags& flags() const {
     return flags_;
@@ -37,17 +38,17 @@ public:
   }
   /// Whether this node's leaders must record their changes.
   bool must_record() const;
+  /// Whether the peer gets the changes of this node's leaders.
+  bool sends_to(peer_id id) const;
 
   void connect(peer_id id);
-  void disconnect(peer_id id) {
-    peers_.erase(id);
-  }
+  /// Also finds the peers behind relays, and forgets those that are gone.
   void tick(uint64_t now_ms);
 
   /// Passes on what a leader of this node has committed.
-  void send(uint32_t keyspace, std::string_view changes);
+  void send(uint32_t keyspace, std::string_view changes, uint64_t now_ms);
   /// Changes of this node's leaders were lost.
-  void report_loss();
+  void report_loss(uint64_t now_ms);
 
   void receive_interest(peer_id from, const bus_record& x);
   /// Returns false if changes before this record may be missing.
@@ -55,8 +56,8 @@ public:
   /// The keyspace of a record of changes.
   static uint32_t keyspace_of(const bus_record& x);
   bool is_reporting(peer_id id, uint64_t now_ms) const;
-  /// Whether every peer has the shared flags, and reports its changes if this
-  /// node wants them.
+  /// Whether every reachable peer has the shared flags, and reports its changes
+  /// if this node wants them.
   bool is_settled(uint64_t now_ms) const;
 
 private:
@@ -71,9 +72,10 @@ private:
   bool sends_to(const peer& x) const;
   void announce(peer_id to);
   void announce_to_all();
+  void send_heartbeats();
   void send_record(peer_id to, uint32_t keyspace, std::string_view changes);
 
-  message_bus& bus_;
+  message_streams& streams_;
   std::map<peer_id, peer> peers_;
   notification_flags flags_;
   /// 0: the flags are not shared.

@@ -12,7 +12,28 @@ namespace {
 /// Also how much a peer consumes before it sends a bare acknowledgement.
 constexpr size_t bus_batch_bytes = 64 << 10;
 
+bus_record read_bus_record(byte_reader& in) {
+  return {static_cast<bus_kind>(in.u8()), in.varint(), in.bytes(), in.bytes()};
+}
+
 } // namespace
+
+void write_bus_record(const bus_record& x, std::string& to) {
+  byte_writer out{to};
+  out.u8(static_cast<uint8_t>(x.kind));
+  out.varint(x.number);
+  out.bytes(x.name);
+  out.bytes(x.body);
+}
+
+std::optional<bus_record> take_bus_record(std::string_view& bytes) {
+  byte_reader in{bytes};
+  auto result = read_bus_record(in);
+  if (!in.ok())
+    return std::nullopt;
+  bytes.remove_prefix(bytes.size() - in.remaining());
+  return result;
+}
 
 std::vector<message_bus::peer_id> message_bus::peers() const {
   std::vector<peer_id> result;
@@ -35,18 +56,14 @@ bool message_bus::send(peer_id to, const bus_record& x) {
   if (batches.empty() || batches.back().size() >= bus_batch_bytes)
     batches.emplace_back();
   auto before = batches.back().size();
-  byte_writer out{batches.back()};
-  out.u8(static_cast<uint8_t>(x.kind));
-  out.varint(x.number);
-  out.bytes(x.name);
-  out.bytes(x.body);
+  write_bus_record(x, batches.back());
   queued += batches.back().size() - before;
   return true;
 }
 
-void message_bus::broadcast(const bus_record& x) {
-  for (const auto& to : peers_)
-    send(to.first, x);
+bool message_bus::has_room(peer_id to) const {
+  auto i = peers_.find(to);
+  return i != peers_.end() && i->second.queued < congested_bytes;
 }
 
 bool message_bus::is_congested() const {
@@ -115,8 +132,7 @@ void message_bus::consume(
   const std::function<void(peer_id, const bus_record&)>& f) {
   auto& next = inbox_.front();
   byte_reader in{std::string_view{next.bytes}.substr(next.offset)};
-  bus_record x{static_cast<bus_kind>(in.u8()), in.varint(), in.bytes(),
-               in.bytes()};
+  auto x = read_bus_record(in);
   if (in.ok())
     f(next.from, x);
   next.offset = next.bytes.size() - in.remaining();

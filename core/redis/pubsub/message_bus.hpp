@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,15 @@ enum class bus_kind : uint8_t {
   cluster_port = 10,
   invalidation = 11,
   broken_redirect = 12,
+  // Release 0.6 ignores the rest.
+  log_entry = 13,
+  log_position = 14,
+  log_request = 15,
+  relayed = 16,
+  // These occur only inside a `log_entry`.
+  logged_changes = 17,
+  log_loss = 18,
+  log_end = 19,
 };
 
 struct bus_record {
@@ -39,6 +49,10 @@ struct bus_record {
   std::string_view name;
   std::string_view body;
 };
+
+void write_bus_record(const bus_record& x, std::string& to);
+/// Removes the first record from `bytes`. The result points into its buffer.
+std::optional<bus_record> take_bus_record(std::string_view& bytes);
 
 /// Records reach a peer in order and at most once. They are lost if its link
 /// goes down or its queue is full. A peer acknowledges what it has consumed,
@@ -69,7 +83,8 @@ public:
 
   /// Returns false if the record was discarded.
   bool send(peer_id to, const bus_record& x);
-  void broadcast(const bus_record& x);
+  /// Whether the peer is connected, and its queue is not congested.
+  bool has_room(peer_id to) const;
   /// Whether senders that can wait should do so.
   bool is_congested() const;
   /// Records that were discarded for a full queue since the last call.

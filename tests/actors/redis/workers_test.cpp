@@ -115,7 +115,7 @@ CAF_TEST(a busy worker stops the reading of messages from other nodes) {
   bus.connect(1);
   std::string payload(1 << 20, 'x');
   for (auto i = 0; i < 8; ++i)
-    peer.broadcast({core::bus_kind::message, 0, "a", payload});
+    peer.send(0, {core::bus_kind::message, 0, "a", payload});
   auto exchange_frames = [&] {
     for (auto i = 0; i < 10; ++i) {
       for (auto& x : peer.take_frames(0))

@@ -175,6 +175,10 @@ class PubSubFailureTest(PubSubCase):
         client.publish("news", "end")
         self.read_until_end(paused)
 
+
+class PubSubFailoverTest(PubSubCase):
+    """It needs a leader that has never published, or its death would disconnect subscribers."""
+
     def test_transactions_publish_once_across_a_leader_kill(self) -> None:
         def leader() -> Any:
             """Of the first partition, which has the key {3}."""

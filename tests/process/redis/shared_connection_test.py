@@ -251,6 +251,11 @@ class FailoverTest(TransactionCase):
         partitions = (self.cluster.status("n1") or {}).get("partitions", [])
         return next((x["leader"] for x in partitions if x["state"] == "healthy"), None)
 
+    def kill(self, name: str) -> None:
+        """Its peers can then tell that it has exited, and need not disconnect subscribers."""
+        self.cluster[name].kill()
+        self.links.listen(name, False)
+
     def lose_a_response(self, pipeline: Pipeline) -> tuple[list[Any], list[bytes]]:
         """Kills the leader once it has committed a batch whose response cannot arrive.
 
@@ -269,9 +274,11 @@ class FailoverTest(TransactionCase):
                 WAIT_SECONDS,
                 "a batch is committed",
             )
-            self.cluster[leader].kill()
+            self.kill(leader)
         self.links.heal((leader, gateway))
         sender.run(["PUBLISH", pipeline.channel, "end"])
+        if any(re.match(OUTAGE, str(x)) for x in replies.result()):
+            return replies.result(), []
         return replies.result(), [*iter(lambda: subscriber.read()[2], b"end")]
 
     def test_messages_are_delivered_once_after_a_failover_and_without_a_majority(self) -> None:
@@ -283,22 +290,34 @@ class FailoverTest(TransactionCase):
             # On a busy machine, the election can take longer than a request waits for a leader.
             if not any(re.match(OUTAGE, str(x)) for x in replies):
                 break
-            next(x for x in self.cluster if not x.process).start()
+            killed = next(x for x in self.cluster if not x.process)
+            self.links.listen(killed.name, True)
+            killed.start()
             self.cluster.wait_until_whole()
         self.assertEqual(replies, pipeline.replies)
         self.assertEqual(messages, pipeline.messages)
 
         gateway, other = (x.name for x in self.cluster if x.process)
         sender = self.open(gateway)
-        self.cluster[other].kill()
-        subscriber = self.open(gateway)
-        subscriber.run(["SUBSCRIBE", "news"])
+        self.kill(other)
         commands = "SET k 1; PUBLISH news 1; MULTI; PUBLISH news lost; INCR k; EXEC; PUBLISH news 2"
-        replies = self.replies(commands, sender)
-        for failed in replies[0], replies[5]:
-            self.assertRegex(failed, OUTAGE)
-        self.assertEqual([replies[1], replies[6], sender.run(["PUBLISH", "news", 3])], [":1"] * 3)
-        self.assertEqual([subscriber.read()[2] for _ in range(3)], [b"1", b"2", b"3"])
+
+        def is_delivered() -> bool:
+            """A block that ends with UNKNOWN disconnects the subscriber."""
+            subscriber = self.open(gateway)
+            subscriber.run(["SUBSCRIBE", "news"])
+            replies = self.replies(commands, sender)
+            for failed in replies[0], replies[5]:
+                self.assertRegex(failed, OUTAGE)
+            counts = [replies[1], replies[6], sender.run(["PUBLISH", "news", 3])]
+            try:
+                self.assertEqual([subscriber.read()[2] for _ in range(3)], [b"1", b"2", b"3"])
+            except ConnectionError:
+                return False
+            self.assertEqual(counts, [":1"] * 3)
+            return True
+
+        wait_until(is_delivered, 2 * WAIT_SECONDS, "a subscriber stays connected")
 
 
 def random_commands(draw: random.Random) -> list[str]:

@@ -1,5 +1,6 @@
 #define CAF_SUITE core.key_notifications
 
+#include "covey/core/linearizable/rows/lost_changes.hpp"
 #include "covey/core/linearizable/rows/waiter_order.hpp"
 #include "covey/core/redis/pubsub/change_exchange.hpp"
 #include "covey/core/redis/pubsub/tracking_table.hpp"
@@ -12,14 +13,17 @@ using namespace covey::core;
 
 namespace {
 
+/// Its peer has no log, as in release 0.6.
 struct node {
   message_bus bus;
-  change_exchange exchange{bus};
+  message_streams streams{bus, {{}, [](auto, auto) {}, {}}};
+  change_exchange exchange{streams};
   std::string changes;
   size_t gaps = 0;
 
   node() {
     bus.connect(0);
+    streams.connect(0, false, 0);
     exchange.connect(0);
   }
   /// Returns the number of frames.
@@ -44,7 +48,7 @@ CAF_TEST(nothing is recorded or sent while no node wants changes) {
   node leader;
   node reader;
   leader.exchange.tick(1'000);
-  leader.exchange.send(1, "a");
+  leader.exchange.send(1, "a", 0);
   CAF_CHECK_EQUAL(leader.send_to(reader), 0U);
   CAF_CHECK(!leader.exchange.must_record());
 }
@@ -56,14 +60,14 @@ CAF_TEST(a heartbeat reveals a lost record) {
   CAF_CHECK(!reader.exchange.is_settled(0));
   reader.send_to(leader);
   CAF_CHECK(leader.exchange.must_record());
-  leader.exchange.send(1, "a");
+  leader.exchange.send(1, "a", 0);
   leader.send_to(reader);
   CAF_CHECK(reader.exchange.is_settled(0));
   reader.gaps = 0;
-  leader.exchange.send(1, "b");
+  leader.exchange.send(1, "b", 0);
   leader.send_to(reader);
   CAF_CHECK_EQUAL(reader.gaps, 0U);
-  leader.exchange.send(1, "lost");
+  leader.exchange.send(1, "lost", 0);
   leader.bus.take_frames(0);
   leader.exchange.tick(1'000);
   leader.send_to(reader);
@@ -83,15 +87,14 @@ CAF_TEST(the latest flags win on all nodes) {
   CAF_CHECK_EQUAL(second.exchange.flags().text(), "xE");
 }
 
-CAF_TEST(too many changes end with an unknown one) {
+CAF_TEST(too many changes end with a loss) {
   change_list list;
   for (size_t i = 0; i < change_list::max_bytes / 1'000 + 5; ++i)
     list.add({key_change::action::created, {}, std::string(1'000, 'k')});
   auto last = decode_changes(list.take_encoded().back());
   CAF_CHECK(last.front().what == key_change::action::created);
-  CAF_CHECK(last.back().what == key_change::action::unknown);
-  CAF_CHECK(decode_changes("\1\1\7ab").at(0).what
-            == key_change::action::unknown);
+  CAF_CHECK(is_loss(last.back()));
+  CAF_CHECK(is_loss(decode_changes("\1\1\7ab").at(0)));
 }
 
 CAF_TEST(a key is tracked until it is reported or evicted) {
