@@ -131,10 +131,10 @@ CAF_TEST(a large message of a client needs room until it has arrived) {
   core::answer_charge of_others{large_messages, mb};
   CAF_CHECK(announce(3 * mb) == verdict::close);
   CAF_CHECK(announce(2 * mb) == verdict::await_payload);
-  CAF_CHECK_EQUAL(large_messages->held(), 3 * mb);
+  CAF_CHECK_EQUAL(large_messages->held(), size_t{3} * mb);
   guard->on_payload("any");
   CAF_CHECK_EQUAL(large_messages->held(), mb);
-  of_others.resize(3 * mb);
+  of_others.resize(size_t{3} * mb);
   CAF_CHECK(announce(network::connection_guard::max_small_payload)
             == verdict::await_payload);
   of_others.resize(0);

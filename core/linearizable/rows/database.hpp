@@ -135,22 +135,22 @@ struct host_context {
   uint32_t standby = 0;
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;
-  bool hash_tags = false;
   /// Before any split or merge. It is empty if a split has added the partition.
   partition_bounds initial_range{0, slot_count};
+  bool hash_tags = false;
   /// The next rows for the copy of a split are still being read from the disk.
   bool reads_ahead = false;
   /// The first slot of the initial partition that this one descends from.
   uint32_t root_slot = 0;
   split_settings split;
+  /// Only for the sweeper: `find` deletes this many expired fields of a hash.
+  size_t fields_to_sweep = 0;
   /// Every member can read strings that are stored in pieces.
   bool may_split_strings = true;
   /// Every member has `feature::packed_collections`.
   bool may_pack_collections = true;
   /// Every member has `feature::hash_field_expiry`.
   bool may_expire_fields = true;
-  /// Only for the sweeper: `find` deletes this many expired fields of a hash.
-  size_t fields_to_sweep = 0;
   /// Every member can read log entries that are pieces of an operation.
   bool may_stage_entries = true;
   /// Every member has `feature::checked_points`.
@@ -159,11 +159,11 @@ struct host_context {
   bool may_defer = true;
   /// Every member can decode a failure in place of a reply.
   bool has_failure_codes = true;
+  /// Changes of keys are added to `leader_notes::changes`.
+  bool records_changes = false;
   /// The member that has sent the operation, and its boot generation.
   uint32_t sender = 0;
   uint64_t sender_boot = 0;
-  /// Changes of keys are added to `leader_notes::changes`.
-  bool records_changes = false;
   feed_settings feed;
   eviction_settings eviction;
   operation_limits limits;

@@ -12,7 +12,7 @@ from tests.harness.resp import Connection, encode_all
 # Longer than the default timeout, and than a node takes to find that it is cut off.
 STALL_SECONDS = 7
 # The preparation, the commands and their replies. Each case has its own keys in place of "@".
-CASES = [
+CASES: list[tuple[str, str, list[Any]]] = [
     ("RPUSH @ x y", "BRPOP @ 1; LLEN @", [["@", "y"], ":1"]),
     ("RPUSH @ x y", "LPOP @; LLEN @", ["x", ":1"]),
     ("ZADD @ 1 x 2 y", "BZPOPMIN @ 1; ZCARD @", [["@", "x", "1"], ":1"]),
