@@ -59,27 +59,12 @@ std::optional<next_step> prior_reader::on_response(pending_request& r,
 
 std::optional<next_step> prior_reader::proceed(pending_request& r) {
   auto& progress = r.as<reading_put>().progress;
-  if (!progress.is_possible())
-    skip_doubted_replicas(r);
   if (progress.is_met())
     return std::nullopt;
   if (!progress.is_possible())
     return fail(r, read_error_code(r, errc::unavailable));
   read_from(r, progress.ask());
   return next_step::wait;
-}
-
-void prior_reader::skip_doubted_replicas(pending_request& r) {
-  auto& put = r.as<reading_put>();
-  if (!core::only_overwrites(*cx_.node->procedures, form_of(*put.op),
-                             put.op->payload()))
-    return;
-  for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (r.failures[i] == errc::disk_lost
-        && !core::contains(put.progress.answers(), i)) {
-      put.progress.answered(i);
-      put.records.emplace_back();
-    }
 }
 
 next_step prior_reader::hedge(pending_request& r) {

@@ -31,11 +31,6 @@ public:
 
 private:
   std::optional<next_step> proceed(pending_request& r);
-  /// A write that replaces the key needs only a write quorum, like a put under
-  /// the other policies. So it goes ahead without the records of replicas whose
-  /// disks are in doubt, and supersedes what it has not read by timestamp.
-  /// Each such replica is represented by an empty string among the records.
-  void skip_doubted_replicas(pending_request& r);
   /// Later reads avoid a slow replica.
   void record_latency(const pending_request& r, uint8_t replica);
   void read_from(const pending_request& r, core::home_set replicas);

@@ -40,12 +40,6 @@ bool rewrites_sibling(const replica_put& put, const core::sibling& sibling) {
                  && put.expires_at_ms >= sibling.expires_at_ms));
 }
 
-/// Whether an element of replica_edit::records stands for a replica that could
-/// not be read.
-bool is_unread(const std::string& record) {
-  return record.empty();
-}
-
 size_t value_bytes(const core::record& record) {
   size_t result = 0;
   for (const auto& sibling : record.siblings)
@@ -408,8 +402,6 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   auto& record = *base.record;
   auto old_version = records_.version_of(at.key.bytes, base.bytes, record);
   for (const auto& bytes : body.records) {
-    if (is_unread(bytes))
-      continue;
     auto other = core::decode_record(bytes);
     if (!other)
       return out.reject(malformed_record(id));
@@ -465,8 +457,6 @@ core::edit_author local_writer::author_of(const located_op& at,
                    ? std::max(date_us - restore_backdating_us, floor) + 1
                    : clock_.next(date_us, floor);
   result.observed = body.observed;
-  result.blind
-    = std::any_of(body.records.begin(), body.records.end(), is_unread);
   result.defect = edit_defect_of(context_.config.planted);
   return result;
 }

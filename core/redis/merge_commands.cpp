@@ -54,18 +54,6 @@ edit_effect effect_of_command(const command_spec& spec) {
   }
 }
 
-bool command_overwrites(const argument_list& arguments) {
-  auto keeps_expiry = [](const std::string& option) {
-    return lower(option) == "keepttl";
-  };
-  const auto* spec = find_value_command(arguments.front());
-  return spec != nullptr && arguments.size() >= 3
-         && action_of(*spec, arguments) == merge_action::set_string
-         && (!spec->has(command_flag::plain_set)
-             || std::none_of(arguments.begin() + 3, arguments.end(),
-                             keeps_expiry));
-}
-
 std::string cannot_merge_text(const command_spec& spec) {
   return cannot_merge_text(
     spec.name, spec.merging == merge_action::refuse ? "" : " with a condition");

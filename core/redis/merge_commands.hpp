@@ -20,9 +20,8 @@ bool can_merge(const command_spec& spec, const argument_list& arguments);
 /// The error text for one that is not.
 std::string cannot_merge_text(const command_spec& spec);
 
-// For `procedure::effect` and `procedure::overwrites`.
+/// For `procedure::effect`.
 edit_effect effect_of_command(const command_spec& spec);
-bool command_overwrites(const std::vector<std::string>& arguments);
 
 /// Checks types and limits before it changes anything, so a command that fails
 /// has no effect.

@@ -29,7 +29,6 @@ procedure procedure_of(const command_spec& spec) {
     return merge_commands{key, spec}.run(call);
   };
   result.effect = effect_of_command(spec);
-  result.overwrites = command_overwrites;
   result.pack = spec.writes ? pack_arguments : nullptr;
   result.is_native = true;
   return result;

@@ -39,9 +39,6 @@ struct procedure {
   void (*pack)(argument_list&) = nullptr;
   /// Of `on_entries`.
   edit_effect effect = edit_effect::reads_or_removes;
-  /// Whether `on_entries` replaces the key, and neither its effect nor its
-  /// reply depends on the previous value. Null: never.
-  bool (*overwrites)(const argument_list&) = nullptr;
   /// Native clients may call it in a linearizable keyspace.
   bool is_native = false;
   /// For the policy `cache`, in place of `on_value`: it also sees the version.

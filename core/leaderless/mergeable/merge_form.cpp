@@ -44,14 +44,4 @@ edit_effect effect_of(const procedure_table& procedures, merge_form form,
   return result;
 }
 
-bool only_overwrites(const procedure_table& procedures, merge_form form,
-                     std::string_view payload) {
-  if (form != merge_form::command)
-    return form == merge_form::put;
-  auto call = decode_arguments(payload);
-  const auto* found = call ? procedures.find(call->front()) : nullptr;
-  return found != nullptr && found->overwrites != nullptr
-         && found->overwrites(*call);
-}
-
 } // namespace covey::core

@@ -40,9 +40,4 @@ std::string encode_batch(const std::vector<std::vector<std::string>>& commands);
 edit_effect effect_of(const procedure_table& procedures, merge_form form,
                       std::string_view payload);
 
-/// Whether the write replaces the key, and neither its effect nor its reply
-/// depends on the previous value.
-bool only_overwrites(const procedure_table& procedures, merge_form form,
-                     std::string_view payload);
-
 } // namespace covey::core

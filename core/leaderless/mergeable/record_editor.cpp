@@ -97,12 +97,6 @@ void record_editor::increment(entry_kind kind, std::string_view name,
 void record_editor::assign(std::string_view packed) {
   clear();
   entries_.expiry.reset();
-  // Entries that cannot be dropped by dot are hidden by timestamp instead, as
-  // if the previous value had just expired.
-  if (author_.blind) {
-    entries_.elapsed = make_entry(entry_kind::expiry, encode_expiry(0, true));
-    ++stamp_;
-  }
   auto type = kind_of(packed);
   if (type == value_kind::string)
     return insert(entry_kind::string, {{}, packed});

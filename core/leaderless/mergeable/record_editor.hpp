@@ -33,9 +33,6 @@ struct edit_author {
   uint64_t stamp = 0;
   /// Unless empty, removes drop only the entries that it covers.
   context observed;
-  /// The record may lack completed writes, because too few replicas could be
-  /// read. Only for a write that replaces the key (`only_overwrites`).
-  bool blind = false;
   edit_defect defect = edit_defect::none;
 };
 

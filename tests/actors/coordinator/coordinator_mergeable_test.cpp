@@ -145,19 +145,23 @@ CAF_TEST(a peer in doubt does not count in the read before an increment) {
   CAF_CHECK_EQUAL(asked(), 0U);
 }
 
-CAF_TEST(a put is blind only if no replica can replace the peer in doubt) {
-  for (auto code : {errc::none, errc::connection_lost}) {
-    submit(request(client_verb::put, "k", "value"));
-    auto doubted = busy_peer();
-    refuse(doubted, take(doubted), errc::disk_lost);
-    auto other = other_than(doubted);
-    if (code == errc::none)
-      reply(other, take(other), answer_kind::record);
-    else
-      refuse(other, take(other), code);
-    CAF_CHECK_EQUAL(take(0).as<replica_edit>().records.size(),
-                    code == errc::none ? 0U : 1U);
-  }
+CAF_TEST(a put fails if no replica can replace the peer in doubt) {
+  down(2);
+  submit(request(client_verb::put, "k", "value"));
+  refuse(1, take(1), errc::disk_lost);
+  CAF_REQUIRE_EQUAL(client.answers.size(), 1U);
+  CAF_CHECK(client.answers[0].code != errc::none);
+  CAF_CHECK(!client.answers[0].maybe_written);
+  CAF_CHECK_EQUAL(asked(), 0U);
+}
+
+CAF_TEST(a put reads another replica in place of the peer in doubt) {
+  submit(request(client_verb::put, "k", "value"));
+  auto doubted = busy_peer();
+  refuse(doubted, take(doubted), errc::disk_lost);
+  auto other = other_than(doubted);
+  reply(other, take(other), answer_kind::record);
+  CAF_CHECK(take(0).is<replica_edit>());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

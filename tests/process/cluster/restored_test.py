@@ -35,18 +35,16 @@ class RestoredTest(MergeableCase):
         n1.start("--restored")
         n3.start()
         cluster.wait_until_whole()
-        self.wait_for_writes(cluster)
         for node in n1, n3:
-            for line in "SREM admins mallory", "DEL admins", "INCRBY visits 1000":
+            for line in "SREM admins mallory", "DEL admins", "INCRBY visits 1000", "SET reset 5":
                 self.assertRegex(str(self.client(node)(line)), "^-CLUSTERDOWN", line)
-        self.write(self.client(n1), "SET reset 5")
 
         n2.start()
         cluster.wait_until_whole()
         doubt = n1.data / "DOUBT"
         wait_until(lambda: not doubt.exists(), WAIT_SECONDS, "n1 is repaired")
         self.assertEqual(self.client(n1)("INCRBY visits 1000"), 1020)
-        self.wait_for_replicas(cluster, {"visits": "1020", "reset": "5", "admins": {"mallory"}})
+        self.wait_for_replicas(cluster, {"visits": "1020", "reset": "20", "admins": {"mallory"}})
 
     def test_a_full_peer_does_not_end_the_doubt_and_bring_back_a_purged_key(self) -> None:
         cluster = Cluster(2, {"default": {"policy": "lww", "replication": 2}}, QUICK_PURGE)

@@ -61,7 +61,6 @@ struct mergeable_replica {
       = std::max({++world->now_us, r.highest_stamp(), world->emptied_us}) + 1;
     author.observed = observed;
     author.defect = world->defect;
-    author.blind = blind;
     world->settings.date_ms = world->now_us / 1000;
     core::merge_write operation{r, author, world->settings,
                                 core::redis_data_procedures()};
@@ -120,7 +119,6 @@ struct mergeable_replica {
   mergeable_world* world;
   core::dot last;
   std::string bytes;
-  bool blind = false;
 };
 
 } // namespace covey::test

@@ -402,31 +402,6 @@ CAF_TEST(a deleted key whose expiry time has passed is purged in one step) {
   CAF_CHECK(purge(east));
 }
 
-CAF_TEST(a blind SET replaces what it has not read) {
-  west.run("incrby 20");
-  west.run("expire 10");
-  east.blind = true;
-  CAF_CHECK_EQUAL(east.run("set 5"), "OK");
-  CAF_CHECK_EQUAL(heal(), "5");
-  CAF_CHECK_EQUAL(west.run("incr"), "6");
-  world.pass_s(20);
-  CAF_CHECK_EQUAL(heal(), "6");
-}
-
-CAF_TEST(only a write that ignores the previous value may be blind) {
-  auto overwrites = [this](const char* text) {
-    return only_overwrites(redis_data_procedures(), merge_form::command,
-                           encode(east.line(text)));
-  };
-  for (const auto* text : {"set 1", "SET keepttl ex 5", "setex 5 keepttl"})
-    CAF_CHECK(overwrites(text));
-  for (const auto* text : {"set", "set 1 KEEPTTL", "set 1 get", "del", "incr",
-                           "sadd a", "srem a", "expire 5"})
-    CAF_CHECK(!overwrites(text));
-  CAF_CHECK(only_overwrites(redis_data_procedures(), merge_form::put, "value"));
-  CAF_CHECK(!only_overwrites(redis_data_procedures(), merge_form::remove, {}));
-}
-
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace mergeable_test
