@@ -33,9 +33,9 @@ void request_board::add(client_op&& op, answer_to&& done, uint64_t now_us) {
                                            : core::hash64(op.key) + op.keyspace
                                                + static_cast<uint64_t>(verb);
   if (verb == client_verb::get)
-    queue_.add(x, lane, std::nullopt);
+    queue_.add(x, op.keyspace, lane, std::nullopt);
   else
-    queue_.add(x, lane, op.payload().size() + op.page_bytes());
+    queue_.add(x, op.keyspace, lane, op.payload().size() + op.page_bytes());
   x.op.emplace(std::move(op));
   x.done.swap(done);
   x.trace = traces_.current_id();

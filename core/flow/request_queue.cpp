@@ -6,52 +6,110 @@
 
 namespace covey::core {
 
-void request_queue::add(request& x, uint64_t lane,
+namespace {
+
+/// When the window is full, all keyspaces together may exceed it by this
+/// fraction, and a single keyspace may use half of that.
+constexpr size_t reserve_divisor = 8;
+
+} // namespace
+
+void request_queue::usage::add(const request& x) {
+  ++requests;
+  reads += x.bytes ? 0 : 1;
+  bytes += x.bytes.value_or(0);
+}
+
+void request_queue::usage::remove(const request& x) {
+  --requests;
+  reads -= x.bytes ? 0 : 1;
+  bytes -= x.bytes.value_or(0);
+}
+
+request_queue::keyspace_state& request_queue::state_of(uint32_t keyspace) {
+  for (auto& x : keyspaces_)
+    if (x.id == keyspace)
+      return x;
+  auto is_idle = [](const keyspace_state& x) {
+    return x.requests == 0;
+  };
+  keyspaces_.erase(
+    std::remove_if(keyspaces_.begin(), keyspaces_.end(), is_idle),
+    keyspaces_.end());
+  return keyspaces_.emplace_back(keyspace_state{keyspace});
+}
+
+void request_queue::add(request& x, uint32_t keyspace, uint64_t lane,
                         std::optional<uint64_t> bytes) {
-  x = {nullptr, lane, bytes};
+  x = {nullptr, lane, bytes, keyspace};
+  auto& state = state_of(keyspace);
+  ++state.requests;
   auto known = lanes_.empty() ? lanes_.end() : lanes_.find(lane);
   // A place that another lane has left in the bucket must not let a request
   // overtake those that wait.
   auto must_wait = known != lanes_.end() && !known->second.waiting.empty();
   if (auto& count = bucket_of(x); count < max_per_bucket && !must_wait) {
     ++count;
-    return ready_.push_back(x);
+    return state.ready.push_back(x);
   }
   auto& own = lanes_[lane];
   if (own.active == max_per_lane - max_per_bucket)
     return own.waiting.push_back(x);
   ++own.active;
   x.is_in_lane = true;
-  ready_.push_back(x);
+  state.ready.push_back(x);
+}
+
+bool request_queue::is_within(const usage& x, const window& room) const {
+  return x.requests == 0
+         || (x.requests < room.requests
+             && x.bytes + x.reads * average_.bytes() < room.bytes);
+}
+
+request_queue::request* request_queue::take_ready(const window& room,
+                                                  bool has_room) {
+  const window reserve{room.requests / reserve_divisor,
+                       room.bytes / reserve_divisor};
+  auto may_use_reserve = [&](const keyspace_state& x) {
+    // Refused requests keep their place, or the whole queue would be refused.
+    return !has_retries()
+           && (x.in_flight.requests == 0
+               || (is_within(x.in_flight,
+                             {reserve.requests / 2, reserve.bytes / 2})
+                   && is_within(in_flight_, {room.requests + reserve.requests,
+                                             room.bytes + reserve.bytes})));
+  };
+  for (size_t n = 0; n < keyspaces_.size(); ++n) {
+    turn_ = turn_ + 1 < keyspaces_.size() ? turn_ + 1 : 0;
+    auto& x = keyspaces_[turn_];
+    if (!x.ready.empty() && (has_room || may_use_reserve(x)))
+      return &x.ready.pop_front();
+  }
+  return nullptr;
 }
 
 request_queue::request* request_queue::next(const window& room,
                                             uint64_t now_ms) {
-  auto bytes = bytes_in_flight_ + reads_in_flight_ * average_.bytes();
-  if (in_flight_ > 0 && (in_flight_ >= room.requests || bytes >= room.bytes))
-    return nullptr;
+  auto has_room = is_within(in_flight_, room);
   request* x = nullptr;
-  if (has_retries() && retries_.begin()->first <= now_ms) {
+  if (has_room && has_retries() && retries_.begin()->first <= now_ms) {
     x = retries_.begin()->second;
     retries_.erase(retries_.begin());
-  } else if (!ready_.empty()
-             && in_flight_ + retries_.size()
-                  < std::max<size_t>(room.requests, 1)) {
-    // Refused requests keep their place, or the whole queue would be refused.
-    x = &ready_.pop_front();
   } else {
-    return nullptr;
+    x = take_ready(room, has_room
+                           && in_flight_.requests + retries_.size()
+                                < std::max<size_t>(room.requests, 1));
   }
-  ++in_flight_;
-  reads_in_flight_ += x->bytes ? 0 : 1;
-  bytes_in_flight_ += x->bytes.value_or(0);
+  if (x != nullptr) {
+    in_flight_.add(*x);
+    state_of(x->keyspace).in_flight.add(*x);
+  }
   return x;
 }
 
 void request_queue::leave_window(const request& x) {
-  --in_flight_;
-  reads_in_flight_ -= x.bytes ? 0 : 1;
-  bytes_in_flight_ -= x.bytes.value_or(0);
+  in_flight_.remove(x);
+  state_of(x.keyspace).in_flight.remove(x);
 }
 
 bool request_queue::retry(request& x, uint64_t seed, uint64_t now_ms,
@@ -70,11 +128,12 @@ bool request_queue::retry(request& x, uint64_t seed, uint64_t now_ms,
 
 void request_queue::remove(request& x) {
   leave_window(x);
+  --state_of(x.keyspace).requests;
   auto own = lanes_.empty() ? lanes_.end() : lanes_.find(x.lane);
   if (own != lanes_.end() && !own->second.waiting.empty()) {
     auto& successor = own->second.waiting.pop_front();
     successor.is_in_lane = x.is_in_lane;
-    ready_.push_back(successor);
+    state_of(successor.keyspace).ready.push_back(successor);
   } else if (!x.is_in_lane) {
     --bucket_of(x);
   } else if (--own->second.active == 0) {

@@ -11,12 +11,15 @@
 #include <map>
 #include <optional>
 #include <unordered_map>
+#include <vector>
 
 namespace covey::core {
 
-/// First in, first out, within a window of requests and bytes. Requests for one
-/// key form a lane, which gets a limited share of the window so that a hot key
-/// cannot starve the others. The caller bounds the number of requests it adds.
+/// Admits requests within a window of requests and bytes. Requests for one key
+/// form a lane, which gets a limited share of the window so that a hot key
+/// cannot starve the others. Keyspaces take turns, each first in, first out.
+/// One that has little in flight may exceed the window, so that a stalled
+/// keyspace cannot starve it. The caller bounds the number of requests it adds.
 class request_queue {
 public:
   /// A lane may get up to an eighth less while another one is hot.
@@ -33,6 +36,7 @@ public:
     request* next = nullptr;
     uint64_t lane = 0;
     std::optional<uint64_t> bytes;
+    uint32_t keyspace = 0;
     uint32_t refusals = 0;
     /// It counts in its lane instead of the lane's bucket.
     bool is_in_lane = false;
@@ -40,7 +44,8 @@ public:
 
   /// `lane` is a hash. `bytes` is empty for a read, which is assumed to
   /// resemble recent reads.
-  void add(request& x, uint64_t lane, std::optional<uint64_t> bytes);
+  void add(request& x, uint32_t keyspace, uint64_t lane,
+           std::optional<uint64_t> bytes);
   /// A request to send now, or null. It is in flight until `retry` or `remove`.
   request* next(const window& room, uint64_t now_ms);
   /// Schedules a refused request again after a backoff, whose jitter depends on
@@ -67,6 +72,27 @@ private:
     linked_queue<request> waiting;
   };
 
+  /// What a set of requests takes of the window.
+  struct usage {
+    size_t requests = 0;
+    size_t reads = 0;
+    uint64_t bytes = 0;
+
+    void add(const request& x);
+    void remove(const request& x);
+  };
+
+  /// Exists while the keyspace has requests, and until another one is added.
+  struct keyspace_state {
+    uint32_t id = 0;
+    size_t requests = 0;
+    usage in_flight{};
+    linked_queue<request> ready{};
+  };
+
+  keyspace_state& state_of(uint32_t keyspace);
+  bool is_within(const usage& x, const window& room) const;
+  request* take_ready(const window& room, bool has_room);
   uint8_t& bucket_of(const request& x) {
     return buckets_[x.lane % buckets_.size()];
   }
@@ -74,12 +100,12 @@ private:
 
   std::array<uint8_t, 1024> buckets_{};
   std::unordered_map<uint64_t, lane_state> lanes_;
-  linked_queue<request> ready_;
+  std::vector<keyspace_state> keyspaces_;
+  /// The index of the keyspace that has sent last.
+  size_t turn_ = 0;
   /// By the time they are due.
   std::multimap<uint64_t, request*> retries_;
-  size_t in_flight_ = 0;
-  size_t reads_in_flight_ = 0;
-  uint64_t bytes_in_flight_ = 0;
+  usage in_flight_;
   answer_average average_;
 };
 

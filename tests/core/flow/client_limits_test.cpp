@@ -24,8 +24,9 @@ constexpr uint64_t mb = 1 << 20;
 
 /// A queue whose requests have numbers.
 struct numbered_queue {
-  void add(uint64_t id, uint64_t lane, std::optional<uint64_t> bytes = 10) {
-    queue.add(requests.at(id), lane, bytes);
+  void add(uint64_t id, uint64_t lane, std::optional<uint64_t> bytes = 10,
+           uint32_t keyspace = 0) {
+    queue.add(requests.at(id), keyspace, lane, bytes);
   }
   ids admit(request_queue::window room, uint64_t now_ms = 0) {
     ids result;
@@ -50,6 +51,30 @@ CAF_TEST(a hot key leaves room for other keys) {
   CAF_CHECK_EQUAL(sent.back(), 3001u);
   x.queue.remove(x.requests[0]);
   CAF_CHECK(x.admit({192, mb}) == ids{request_queue::max_per_lane});
+}
+
+CAF_TEST(a stalled keyspace leaves room for other keyspaces) {
+  numbered_queue x;
+  for (uint64_t id = 0; id < 80; ++id)
+    x.add(id, id, mb, 1);
+  CAF_CHECK_EQUAL(x.admit({192, 32 * mb}).size(), 32u);
+  for (uint64_t id = 100; id < 200; ++id)
+    x.add(id, id, 10, 2);
+  CAF_CHECK_EQUAL(x.admit({192, 32 * mb}).size(), 12u);
+  x.queue.remove(x.requests[100]);
+  CAF_CHECK(x.admit({192, 32 * mb}) == ids{112});
+}
+
+CAF_TEST(keyspaces take turns) {
+  numbered_queue x;
+  for (uint64_t id = 0; id < 200; ++id)
+    x.add(id, id, 10, id < 100 ? 1 : 2);
+  auto sent = x.admit({64, mb});
+  CAF_CHECK_EQUAL(sent.size(), 64u);
+  auto is_of_first = [](uint64_t id) {
+    return id < 100;
+  };
+  CAF_CHECK_EQUAL(std::count_if(sent.begin(), sent.end(), is_of_first), 32);
 }
 
 CAF_TEST(lanes keep their order and their limit) {
