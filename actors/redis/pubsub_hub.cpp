@@ -96,6 +96,22 @@ void pubsub_hub::report_unknown_outcome() {
   });
 }
 
+void pubsub_hub::announce_messages(std::function<void()> done) {
+  host_.workers().call<bool>(
+    port_workers::first,
+    [](redis_host& first, result_to<bool> respond) {
+      auto& hub = first.pubsub();
+      hub.streams_.announce_messages(hub.now_ms());
+      hub.broadcasts_.run([respond = std::move(respond)] {
+        respond(true);
+      });
+    },
+    [this, done = std::move(done)](bool) {
+      has_announced_messages_ = true;
+      done();
+    });
+}
+
 void pubsub_hub::publish(publication x, result_to<int64_t> done) {
   host_.workers().call<int64_t>(
     port_workers::first,

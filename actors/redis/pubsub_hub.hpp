@@ -48,6 +48,12 @@ public:
     return tracking_;
   }
 
+  /// Whether the peers know that a crash of this node can lose messages.
+  bool has_announced_messages() const {
+    return has_announced_messages_;
+  }
+  /// Calls `done` once `has_announced_messages` is true, possibly at once.
+  void announce_messages(std::function<void()> done);
   /// `done` gets the number of deliveries on this node.
   void publish(publication x, result_to<int64_t> done);
   /// As `publish`, for the subscribers of this node. Only for the first worker.
@@ -137,6 +143,7 @@ private:
   bool is_reading_ = false;
   /// `report_unknown_outcome` has been called in this turn.
   bool has_unknown_outcome_ = false;
+  bool has_announced_messages_ = false;
 };
 
 } // namespace covey::redis

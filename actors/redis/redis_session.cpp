@@ -156,6 +156,13 @@ void redis_session::client_left() {
 bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
   if ((!is_holding_ && !parse(input, replies)) || pause_.is_on())
     return false;
+  // A script or block can commit messages that only this node would publish.
+  if (held_.spec->has(flag::script | flag::publishes)
+      && !host_.pubsub().has_announced_messages()) {
+    host_.pubsub().announce_messages(pause_.begin());
+    if (pause_.is_on())
+      return false;
+  }
   auto limit = is_known() ? host_.memory().reply_limit()
                           : core::client_memory::small_bytes;
   command_claim claim;

@@ -133,6 +133,22 @@ class MissedMessagesTest(ProcessTest):
         self.open("north", "PUBLISH news after")
         self.assertIn(read_until(subscriber, b"after"), [None, [b"unsent", b"after"]])
 
+    def test_a_node_that_dies_during_its_first_script_closes_the_subscribers(self) -> None:
+        north = self.cluster["n3"]
+        self.cluster.kill(north)
+        self.cluster.restart(north)
+        caller, reader = self.open("north", "SET scripted 0"), self.open("east")
+        subscriber = self.open("west", "SUBSCRIBE news")
+        self.cluster.links.cut(("n1", "n3"))
+        script = "redis.call('SET', KEYS[1], 1) return redis.call('PUBLISH', 'news', 'scripted')"
+        caller.send(["EVAL", script, 1, "scripted"])
+        wait_until(lambda: reader.run(["GET", "scripted"]) == b"1", WAIT_SECONDS, "it commits")
+        self.cluster.kill(north)
+        self.cluster.reconnect()
+        self.cluster.restart(north)
+        self.open("east", "PUBLISH news after")
+        self.assertIn(read_until(subscriber, b"after"), [None, [b"scripted", b"after"]])
+
     def test_a_write_that_the_next_leader_commits_is_not_missed(self) -> None:
         subscriber, writer = self.open("west", f"SUBSCRIBE {EVENTS}"), self.open("east")
         self.publish(writer, b"before")
