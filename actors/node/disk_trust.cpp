@@ -26,11 +26,15 @@ void review_copy(const node_context& node) {
     return node.cluster.peers[m].up.load();
   };
   node.disk.doubt.review_copy(node.newest_view()->epoch(), is_connected,
-                              node.wall_us() / 1000,
+                              node.wall_us(),
                               node.hooks.on_copy_confirmed);
 }
 
 std::string why_copy_waits(const node_context& node) {
+  if (node.disk.doubt.since_us() != 0)
+    return "the data directory is a copy of a running node, so the node serves "
+           "no reads and does not vote until repair from the other replicas "
+           "is complete";
   auto view = node.newest_view();
   std::string names;
   for (auto m : node.disk.doubt.awaited_members(view->epoch()))

@@ -84,23 +84,26 @@ doubt_state::awaited_members(const core::epoch& current) const {
 
 void doubt_state::review_copy(
   const core::epoch& current,
-  const std::function<bool(core::member_index)>& is_connected, uint64_t now_ms,
+  const std::function<bool(core::member_index)>& is_connected, uint64_t now_us,
   const recorder& record) {
   auto witnesses = witnesses_.lock();
-  if (!copy_ || !copy_->is_complete(current, is_connected, now_ms))
+  if (!copy_ || !copy_->is_complete(current, is_connected, now_us / 1000))
     return;
-  if (record)
-    record();
+  if (copy_->needs_repair()) {
+    since_us_ = std::max(now_us, earliest_doubt_us);
+  } else {
+    if (record)
+      record();
+    trust_ = trust::trusted;
+  }
   copy_.reset();
-  trust_ = trust::trusted;
   check_invariants(*witnesses);
 }
 
 void doubt_state::check_invariants(const witness_set& witnesses) const {
-  auto needs_repair = trust_ == trust::needs_repair;
-  COVEY_CHECK(needs_repair == (since_us_ != 0));
-  COVEY_CHECK(needs_repair || witnesses.none());
-  COVEY_CHECK(is_unconfirmed_copy() == copy_.has_value());
+  COVEY_CHECK(is_raised() == (since_us_ != 0 || copy_.has_value()));
+  COVEY_CHECK(trust_ == trust::needs_repair || witnesses.none());
+  COVEY_CHECK(!copy_ || (is_unconfirmed_copy() && since_us_ == 0));
 }
 
 } // namespace covey

@@ -21,9 +21,10 @@ namespace covey {
 /// member that has seen a later state of this node than the disk holds.
 ///
 /// A copy of a data directory starts in a doubt without evidence, as an
-/// *unconfirmed copy*. It has the same restrictions, but is not repaired and
-/// keeps its voter ID and its votes. Either the members confirm the copy, which
-/// is then trusted, or evidence raises an ordinary doubt.
+/// *unconfirmed copy*. It has the same restrictions, but keeps its voter ID and
+/// its votes. Either evidence raises an ordinary doubt, or the members confirm
+/// the copy, which is then trusted. A copy of a running node stays unconfirmed
+/// until it has also been repaired.
 ///
 /// Any thread may call any method. The transitions (`resume`, `suspect_copy`,
 /// `review_copy`, `raise` and `resolve`) and the methods that use the witnesses
@@ -31,8 +32,8 @@ namespace covey {
 /// fall on different sides of a transition. Each transition checks these
 /// invariants:
 ///
-/// 1. A disk has a start time of its doubt exactly if it needs repair. Without
-///    that time, repair would never resolve the doubt.
+/// 1. A disk in doubt has either a start time of its doubt or a check of a
+///    copy. Without those, nothing would ever resolve the doubt.
 /// 2. A trusted disk has no witnesses. They would otherwise count towards the
 ///    majority that confirms a later doubt.
 class doubt_state {
@@ -91,11 +92,11 @@ public:
   /// As `core::copy_check::awaited`. Empty unless this is an unconfirmed copy.
   std::vector<core::member_index>
   awaited_members(const core::epoch& current) const;
-  /// If the check of an unconfirmed copy is complete, calls `record` and then
-  /// trusts the disk.
+  /// If the check of an unconfirmed copy is complete, starts its repair, or
+  /// else calls `record` and then trusts the disk.
   void review_copy(const core::epoch& current,
                    const std::function<bool(core::member_index)>& is_connected,
-                   uint64_t now_ms, const recorder& record);
+                   uint64_t now_us, const recorder& record);
 
   /// Must precede `raise` if the evidence comes from a member of a later epoch,
   /// because repair has to include that member.
@@ -128,7 +129,7 @@ private:
   /// Each transition holds the lock of this field from its start to its end.
   /// Written by: the transitions, and the supervisor with `forget_witness`.
   mutable guarded<witness_set> witnesses_;
-  /// Present exactly for an unconfirmed copy. Guarded by the lock above.
+  /// Present until the members have confirmed a copy. Guarded by the lock above.
   /// Written by: the transitions, and peer links with `confirm_copy`.
   std::optional<core::copy_check> copy_;
 };

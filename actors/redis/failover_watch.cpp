@@ -109,10 +109,12 @@ void failover_watch::close_connections() {
         || tolerates_minority(state.client))
       continue;
     // Closing an idle connection sends its client to Sentinel or a proxy. A
-    // client that has come back has no other node, and only a few retries.
+    // client that has come back has no other node, and only a few retries. A
+    // subscriber would miss the messages that are sent while it reconnects.
     if (!waits_out_stall(state.client)
         || (state.opened_us <= *trusted_until_us_ && is_at_rest(*session)
-            && now_us >= state.answered_us + min_silence_us))
+            && now_us >= state.answered_us + min_silence_us
+            && !host_.pubsub().subscriptions().contains(state.client.id)))
       closed.push_back(session->shared_from_this());
   }
   for (const auto& session : closed)

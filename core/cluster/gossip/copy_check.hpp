@@ -21,8 +21,8 @@ public:
   /// Members learn a node's commit count with a delay, so they cannot vouch for
   /// the last moments of a process that was running when it was copied. Such a
   /// copy waits until all members have been connected for this long. In that
-  /// time the others elect leaders and replay hints, without a vote from a log
-  /// that may lack its end.
+  /// time the others elect leaders, without a vote from a log that may lack its
+  /// end.
   static constexpr uint64_t settling_ms = 5'000;
 
   /// `was_running`: the node had not stopped cleanly when it was copied.
@@ -36,7 +36,13 @@ public:
   /// The members of `current` whose confirmation is missing.
   std::vector<member_index> awaited(const epoch& current) const;
 
-  /// Whether the node may use the copy. Call it periodically; `now_ms` is any
+  /// Whether the copy may lack leaderless writes of its original's last
+  /// moments. Anti-entropy repair must then follow the check.
+  bool needs_repair() const {
+    return was_running_;
+  }
+
+  /// Whether the members have confirmed the copy. Call it periodically; `now_ms` is any
   /// monotonic clock.
   bool is_complete(const epoch& current,
                    const std::function<bool(member_index)>& is_connected,

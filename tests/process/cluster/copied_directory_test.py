@@ -41,7 +41,7 @@ class CopiedDirectoryTest(CounterTest):
         self.wait(is_refused_until_end, "the reads are refused")
         self.assertEqual(self.cluster.statistic("n1", "disk.in_doubt"), 1)
 
-    def check_served_without_repair(self, value: bytes) -> None:
+    def check_served(self, value: bytes) -> None:
         for node in self.cluster:
             self.wait(lambda: not self.cluster.statistic(node.name, "disk.in_doubt"), "no doubt")
             self.assertEqual(self.read("default", "key", via=node.name), value)
@@ -90,6 +90,32 @@ class CopiedDirectoryTest(CounterTest):
         n2.terminate()
         self.assertEqual(self.read("default", "key", via="n3"), b"new")
 
+    def test_a_copy_of_a_running_node_repairs_the_writes_that_it_coordinated(self) -> None:
+        n1, n2, n3 = self.start(3, KEYSPACES)
+        n3.terminate()
+        self.succeed("--keyspace", "wide", "put", "key", "old", via="n1")
+        n1.freeze()
+        copy_data(n1)
+        n1.thaw()
+        self.succeed("--keyspace", "wide", "put", "key", "new", via="n1")
+        self.cluster.kill_all()
+        use_copy(n1)
+        for node in self.cluster:
+            node.start()
+        self.wait(lambda: "serving reads again" in n1.log_text(), "n1 serves")
+        n2.kill()
+        self.assertEqual(self.read("wide", "key", via="n1"), b"new")
+
+    def test_a_cluster_that_was_copied_after_a_crash_starts_unaided(self) -> None:
+        self.start(3, KEYSPACES)
+        self.write("value")
+        self.cluster.kill_all()
+        for node in self.cluster:
+            move_to_another_disk(node)
+            node.start()
+        self.cluster.wait_until_whole()
+        self.check_served(b"value")
+
     def test_a_cluster_that_was_copied_whole_serves_once_all_members_have_met(self) -> None:
         n1, n2, n3 = self.start(3, KEYSPACES)
         self.write("value")
@@ -100,7 +126,7 @@ class CopiedDirectoryTest(CounterTest):
         n2.start()
         self.check_first_node_waits("n2")
         n3.start()
-        self.check_served_without_repair(b"value")
+        self.check_served(b"value")
         # The confirmation lasts: the same nodes now serve without the third.
         self.cluster.kill_all()
         n1.start()
@@ -114,7 +140,7 @@ class CopiedDirectoryTest(CounterTest):
         move_to_another_disk(n1)
         n1.start()
         self.cluster.wait_until_whole()
-        self.check_served_without_repair(b"value")
+        self.check_served(b"value")
         n3.terminate()
         n1.terminate()
         move_to_another_disk(n1)
@@ -131,7 +157,7 @@ class CopiedDirectoryTest(CounterTest):
         n1.kill()
         move_to_another_disk(n1)
         self.cluster.start()
-        self.check_served_without_repair(b"value")
+        self.check_served(b"value")
         self.assertNotIn("is a copy", n1.log_text())
 
 
