@@ -1,12 +1,12 @@
 #include "covey/actors/gateway/admission.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
+#include "covey/core/base/request_hold.hpp"
 #include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/leaderless/mergeable/merge_form.hpp"
 #include "covey/core/leaderless/records/record.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/client_rules.hpp"

@@ -57,8 +57,8 @@ erasure_preparation::erasure_preparation(replica_set& replicas, job_queue& jobs,
     next_check_ms_(now_ms + erasure_check_period_ms) {
   auto& store = replicas.store();
   for (auto space : store.rows().ledger().spaces())
-    if (auto partition = store.partition_in(space)) {
-      open_[space].partition = *partition;
+    if (const auto* copy = store.copy_in(space)) {
+      open_[space].partition = copy->id;
       open_[space].progress_ms = now_ms;
     }
 }
@@ -125,7 +125,7 @@ void erasure_preparation::tick(uint64_t now_ms) {
   size_t checks = 0;
   for (auto i = open_.begin(); i != open_.end();) {
     auto& [space, x] = *i;
-    auto is_done = !replicas_.store().partition_in(space);
+    auto is_done = replicas_.store().copy_in(space) == nullptr;
     if (!is_done && x.last_index != 0)
       is_done = await_trimming(space, x, now_ms);
     else if (!is_done && may_check && ++checks <= max_checks_per_period)

@@ -202,10 +202,9 @@ uint32_t partition_store::new_space(const core::partition_id& id) {
   return last_space_;
 }
 
-std::optional<core::partition_id>
-partition_store::partition_in(uint32_t space) const {
-  auto x = copies_.find(space);
-  return x != copies_.end() ? std::optional{x->second.id} : std::nullopt;
+const partition_store::copy* partition_store::copy_in(uint32_t space) const {
+  auto i = copies_.find(space);
+  return i != copies_.end() ? &i->second : nullptr;
 }
 
 bool partition_store::claim_unused(uint32_t space) {

@@ -31,6 +31,12 @@ public:
     std::vector<core::raft::entry> entries;
   };
 
+  /// A replica, and the state that was written last.
+  struct copy {
+    core::partition_id id;
+    core::raft::stored_state state;
+  };
+
   /// `engine` outlives the store.
   explicit partition_store(storage::engine& engine, core::host_share share = {},
                            const applied_rows_options& options = {});
@@ -48,15 +54,11 @@ public:
   /// Returns a space that is not in use, and that no other host can choose.
   uint32_t new_space(const core::partition_id& id);
 
-  /// Nothing unless one of this store's replicas has the space.
-  std::optional<core::partition_id> partition_in(uint32_t space) const;
+  /// Null unless one of this store's replicas has the space.
+  const copy* copy_in(uint32_t space) const;
   /// Whether no replica of the node has the space, and only this store could
   /// have chosen it. It will not be chosen then.
   bool claim_unused(uint32_t space);
-  /// Whether the written state of the space's replica relies on its rows.
-  bool has_copy_in(uint32_t space) const {
-    return !copies_.at(space).state.missing;
-  }
 
   /// Adds a replica's output to the open transaction. May change `space`. A
   /// state in which only the applied index or the base has moved is stored
@@ -94,11 +96,6 @@ public:
   }
 
 private:
-  struct copy {
-    core::partition_id id;
-    core::raft::stored_state state;
-  };
-
   /// Fails the store unless `is_valid`, which it returns.
   bool require(bool is_valid);
   void load_sequence();

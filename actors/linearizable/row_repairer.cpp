@@ -71,14 +71,15 @@ row_repairer::target_in(const storage::damaged_range& range) {
   for (uint64_t i = space_of_row(first); i <= space_of_row(range.to); ++i) {
     auto space = static_cast<uint32_t>(i);
     auto [from, to] = partition_key::within_space(space, first, range.to);
-    auto partition = store.partition_in(space);
+    const auto* copy = store.copy_in(space);
+    auto partition = copy != nullptr ? std::optional{copy->id} : std::nullopt;
     const auto* replica = partition ? replicas_.find(*partition) : nullptr;
     if (from >= to || (replica == nullptr && !store.claim_unused(space)))
       continue;
     if (replica != nullptr && replica->raft().as_follower().missing()) {
       // A replica that is receiving a snapshot has no applied index yet.
       if (replica->raft().as_follower().is_receiving_snapshot()
-          || store.has_copy_in(space))
+          || !copy->state.missing)
         continue;
       // A retired replica stays so for ever. A snapshot would get a new space.
       partition.reset();

@@ -26,8 +26,7 @@ void review_copy(const node_context& node) {
     return node.cluster.peers[m].up.load();
   };
   node.disk.doubt.review_copy(node.newest_view()->epoch(), is_connected,
-                              node.wall_us(),
-                              node.hooks.on_copy_confirmed);
+                              node.wall_us(), node.hooks.on_copy_confirmed);
 }
 
 std::string why_copy_waits(const node_context& node) {

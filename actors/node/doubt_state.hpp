@@ -129,8 +129,8 @@ private:
   /// Each transition holds the lock of this field from its start to its end.
   /// Written by: the transitions, and the supervisor with `forget_witness`.
   mutable guarded<witness_set> witnesses_;
-  /// Present until the members have confirmed a copy. Guarded by the lock above.
-  /// Written by: the transitions, and peer links with `confirm_copy`.
+  /// Present until the members have confirmed a copy. Guarded by the lock
+  /// above. Written by: the transitions, and peer links with `confirm_copy`.
   std::optional<core::copy_check> copy_;
 };
 

@@ -1,7 +1,7 @@
 #include "covey/actors/ports/request_board.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
+#include "covey/core/base/request_hold.hpp"
 
 #include <vector>
 

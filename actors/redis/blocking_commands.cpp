@@ -1,7 +1,7 @@
 #include "covey/actors/redis/blocking_commands.hpp"
 
 #include "covey/actors/redis/pubsub_hub.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
+#include "covey/core/base/request_hold.hpp"
 #include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/redis/arguments.hpp"
 

@@ -14,7 +14,7 @@ struct blocking_command {
   key_group keys;
   const core::command_spec* spec = nullptr;
   std::vector<std::string> line;
-  /// As in `client_op`.
+  /// The command waits out a stall (`core/base/request_hold.hpp`).
   bool is_held = false;
 };
 

@@ -5,7 +5,7 @@
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/actors/redis/slot_map.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
+#include "covey/core/base/request_hold.hpp"
 
 #include <algorithm>
 

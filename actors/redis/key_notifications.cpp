@@ -108,7 +108,8 @@ bool key_notifications::resume() {
       auto next = leaders_->take().value_or(change_queue::item{});
       if (next.changes.empty()) {
         host_.count_lost_changes();
-        exchange.report_loss(now_ms());
+        exchange.report_loss(core::encode_change(core::lost_changes()),
+                             now_ms());
         host_.pubsub().report_loss(host_.self(), core::missed::changes);
       } else {
         exchange.send(next.keyspace, next.changes, now_ms());

@@ -1,7 +1,7 @@
 #include "covey/core/linearizable/batch_router.hpp"
 
+#include "covey/core/base/request_hold.hpp"
 #include "covey/core/base/spare_batches.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/core/raft/group_state.hpp"
 
 #include <algorithm>

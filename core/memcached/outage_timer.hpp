@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/linearizable/request_hold.hpp"
+#include "covey/core/base/request_hold.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -128,6 +128,8 @@ def test_names() -> Iterator[str]:
         yield from re.findall(r"#define CAF_SUITE (\S+)", file.read_text())
     for file in tests.glob("process/**/*_test.py"):
         yield f"process.{file.stem.removesuffix('_test')}"
+    for file in tests.glob("storage/faults/*_test.py"):
+        yield f"storage.faults.{file.stem.removesuffix('_test')}"
     yield from (x.pattern for x in tier_rows() if x.method)
     yield from (f"tidy.{x.stem}" for x in tests.glob("tidy/*.py"))
     for file in tests.rglob("CMakeLists.txt"):

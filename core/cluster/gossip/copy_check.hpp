@@ -42,8 +42,8 @@ public:
     return was_running_;
   }
 
-  /// Whether the members have confirmed the copy. Call it periodically; `now_ms` is any
-  /// monotonic clock.
+  /// Whether the members have confirmed the copy. Call it periodically;
+  /// `now_ms` is any monotonic clock.
   bool is_complete(const epoch& current,
                    const std::function<bool(member_index)>& is_connected,
                    uint64_t now_ms);

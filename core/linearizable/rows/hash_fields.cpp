@@ -24,7 +24,7 @@ hash_fields::hash_fields(database& db, const std::optional<key_head>& head)
   if (head->field_expiry_ms > now_ms_)
     return;
   expired_ = std::min(rows_.expiries.count_until(*head, now_ms_), head->size);
-  rows_.hide_expired(now_ms_);
+  rows_.expired.hide_until(now_ms_);
 }
 
 std::optional<hash_value>

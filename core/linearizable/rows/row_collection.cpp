@@ -297,51 +297,13 @@ void row_collection::save(std::string_view key,
     db_.remove(key, *old, finish().size == 0);
 }
 
-bool row_collection::is_hidden(std::string_view stored) const {
-  return hidden_until_ms_ != 0
-         && decode_hash_value(stored).has_expired(hidden_until_ms_);
-}
-
-void row_collection::remove_hidden(collection_items& items,
-                                   size_t first) const {
-  if (hidden_until_ms_ == 0)
-    return;
-  items.erase(std::remove_if(items.begin() + static_cast<ptrdiff_t>(first),
-                             items.end(),
-                             [this](const auto& x) {
-                               return is_hidden(x.second);
-                             }),
-              items.end());
-}
-
-bool row_collection::skips_row(std::string_view key, std::string_view value) {
-  if (hidden_until_ms_ == 0 || value.empty())
-    return false;
-  for (byte_reader in{value}; in.remaining() > 0;) {
-    in.bytes();
-    if (auto stored = in.bytes(); !in.ok() || !is_hidden(stored))
-      return false;
-  }
-  // The row takes no memory, and the work meter has counted its time.
-  --db_.reads().rows;
-  db_.reads().bytes -= key.size() + value.size();
-  return true;
-}
-
-collection_items row_collection::visible_packed_items(uint64_t first,
-                                                      uint64_t end) {
-  auto result = packed_items(first, end);
-  remove_hidden(result, 0);
-  return result;
-}
-
 uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
                                     collection_items& out, size_t max_skipped) {
   uint64_t next = 0;
   if (head_.size == 0 || first >= end)
     return next;
   if (head_.is_packed()) {
-    auto items = visible_packed_items(first, end);
+    auto items = expired.visible(packed_items(first, end));
     out.insert(out.end(), items.begin(), items.end());
     return next;
   }
@@ -351,13 +313,13 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
                     next = bucket_in(key);
                     return false;
                   }
-                  if (skips_row(key, value)) {
+                  if (expired.skips_row(db_, key, value)) {
                     --max_skipped;
                     return true;
                   }
                   auto known = out.size();
                   decode_bucket(value, out);
-                  remove_hidden(out, known);
+                  expired.remove_from(out, known);
                   return true;
                 });
   return next;
@@ -366,7 +328,7 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
 uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
   if (head_.is_packed()) {
     for (const auto& [field, value] :
-         visible_packed_items(cursor, bucket_count))
+         expired.visible(packed_items(cursor, bucket_count)))
       out.add(std::string{field}, std::string{value}, true);
     return 0;
   }
@@ -379,11 +341,11 @@ uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
                 [&](std::string_view key, std::string_view value) {
                   if (value.empty() && ++empty_rows > max_empty_rows)
                     next = bucket_in(key);
-                  if (skips_row(key, value))
+                  if (expired.skips_row(db_, key, value))
                     return true;
                   collection_items items;
                   decode_bucket(value, items);
-                  remove_hidden(items, 0);
+                  expired.remove_from(items);
                   // The items of a bucket share a cursor.
                   for (size_t i = 0; i < items.size() && next == 0; ++i)
                     if (!out.add(std::string{items[i].first},
@@ -406,7 +368,7 @@ collection_items row_collection::bucket(uint64_t number) {
 
 collection_items row_collection::all() {
   if (head_.is_packed())
-    return visible_packed_items(0, bucket_count);
+    return expired.visible(packed_items(0, bucket_count));
   collection_items result;
   read_range(0, bucket_count, SIZE_MAX, result);
   if (db_.status() != operation_status::ok)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/expired_field_filter.hpp"
 #include "covey/core/linearizable/rows/field_expiries.hpp"
 #include "covey/core/linearizable/rows/packed_elements.hpp"
 
@@ -36,12 +37,6 @@ public:
   collection_items all() override;
   collection_items sample(size_t count, uint64_t random) override;
   uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
-  /// From now on, `all`, `sample`, `page` and `read_part` leave out the fields
-  /// of a hash that expire up to this time. Such fields count against no limit
-  /// on what a command reads or returns.
-  void hide_expired(uint64_t until_ms) {
-    hidden_until_ms_ = until_ms;
-  }
   /// See `core::read_part`.
   uint64_t read_part(uint64_t cursor, collection_part& out);
 
@@ -67,6 +62,8 @@ public:
             bool has_elements);
 
   field_expiries expiries;
+  /// Applies to `all`, `sample`, `page` and `read_part`.
+  expired_field_filter expired;
 
 private:
   bool may_pack() const {
@@ -94,13 +91,6 @@ private:
   /// Writes `last_items_` back.
   void write_bucket();
   void decode_bucket(std::string_view bytes, collection_items& out);
-  bool is_hidden(std::string_view stored) const;
-  /// Removes the hidden ones of the items from `first` on.
-  void remove_hidden(collection_items& items, size_t first) const;
-  /// Whether a scanned row has only hidden fields. It is then not counted.
-  bool skips_row(std::string_view key, std::string_view value);
-  /// As `packed_items`, without the hidden ones.
-  collection_items visible_packed_items(uint64_t first, uint64_t end);
   /// Reads buckets in [first, end) until `out` has `count` elements, or
   /// `max_skipped` rows were hidden. Returns the first unread bucket, or 0 if
   /// there is none.
@@ -114,8 +104,6 @@ private:
   /// The collection had no elements, so only this operation has rows of it.
   bool was_empty_;
   bool changed_ = false;
-  /// 0: no field is hidden.
-  uint64_t hidden_until_ms_ = 0;
   /// The bucket that was read last, unless there has been a write since. A
   /// change usually follows a lookup of the same field.
   std::optional<uint64_t> last_bucket_;

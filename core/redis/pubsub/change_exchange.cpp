@@ -1,7 +1,6 @@
 #include "covey/core/redis/pubsub/change_exchange.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/linearizable/rows/lost_changes.hpp"
 
 #include <algorithm>
 
@@ -109,11 +108,11 @@ void change_exchange::send(uint32_t keyspace, std::string_view changes,
     streams_.append({bus_kind::logged_changes, keyspace, {}, changes}, now_ms);
 }
 
-void change_exchange::report_loss(uint64_t now_ms) {
+void change_exchange::report_loss(std::string_view loss, uint64_t now_ms) {
   // Release 0.6 ignores changes without a keyspace, but notices a gap.
   for (auto& [id, x] : peers_)
     ++x.sent;
-  send(0, encode_change(lost_changes()), now_ms);
+  send(0, loss, now_ms);
 }
 
 void change_exchange::receive_interest(peer_id from, const bus_record& x) {

@@ -47,8 +47,9 @@ public:
 
   /// Passes on what a leader of this node has committed.
   void send(uint32_t keyspace, std::string_view changes, uint64_t now_ms);
-  /// Changes of this node's leaders were lost.
-  void report_loss(uint64_t now_ms);
+  /// Changes of this node's leaders were lost. `loss` is the encoded change
+  /// that says so.
+  void report_loss(std::string_view loss, uint64_t now_ms);
 
   void receive_interest(peer_id from, const bus_record& x);
   /// Returns false if changes before this record may be missing.

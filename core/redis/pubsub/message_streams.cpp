@@ -9,21 +9,10 @@ namespace covey::core {
 
 namespace {
 
-/// The flags of a `log_request`. DO NOT CHANGE: they travel.
-constexpr uint8_t request_rewinds = 1;
-constexpr uint8_t request_wants_position = 2;
-constexpr uint8_t request_knows_of_messages = 4;
-
 /// A reader acknowledges this much without waiting for its next request.
 constexpr size_t max_unacknowledged_bytes = 1 << 20;
 /// A run that ends this soon after its link did not continue unobserved.
 constexpr uint64_t prompt_exit_ms = 3'000;
-
-std::string encode_bus_record(const bus_record& x) {
-  std::string result;
-  write_bus_record(x, result);
-  return result;
-}
 
 } // namespace
 
@@ -59,22 +48,25 @@ void message_streams::connect(peer_id id, bool has_log, uint64_t now_ms) {
   x.has_link = true;
   x.has_log = has_log;
   x.is_identified = !has_log;
-  x.is_refused = x.out.is_reading = false;
+  x.is_refused = false;
+  x.out.pause();
   x.relay.reset();
   if (has_log) {
-    send_position(id, x, now_ms);
+    x.out.send_position(route_to(id, x), run_, has_messages_, now_ms);
     return send_request(id, x, now_ms);
   }
   // Such a node has discarded whatever it published without the link.
   x.in = {};
   x.in.is_open = x.in.has_messages = true;
-  note_contact(x, now_ms);
+  x.note_contact(now_ms);
   owner_.report_loss(id, missed::messages_and_changes);
 }
 
 void message_streams::disconnect(peer_id id) {
-  if (auto i = peers_.find(id); i != peers_.end())
-    i->second.has_link = i->second.out.is_reading = false;
+  if (auto i = peers_.find(id); i != peers_.end()) {
+    i->second.has_link = false;
+    i->second.out.pause();
+  }
 }
 
 std::vector<message_streams::peer_id>
@@ -117,7 +109,7 @@ void message_streams::announce_messages(uint64_t now_ms) {
     return;
   for (const auto& [id, x] : peers_)
     if (x.has_log)
-      send_position(id, x, now_ms);
+      x.out.send_position(route_to(id, x), run_, has_messages_, now_ms);
   announcement_end_ms_ = now_ms + max_announcement_ms;
   check_announcement(now_ms);
 }
@@ -125,7 +117,7 @@ void message_streams::announce_messages(uint64_t now_ms) {
 void message_streams::check_announcement(uint64_t now_ms) {
   auto knows = [](const auto& entry) {
     const auto& x = entry.second;
-    return !x.has_link || !x.has_log || x.out.knows_of_messages;
+    return !x.has_link || !x.has_log || x.out.knows_of_messages();
   };
   if (announcement_end_ms_
       && (now_ms >= *announcement_end_ms_
@@ -150,27 +142,17 @@ void message_streams::append(const bus_record& x, uint64_t now_ms) {
 bool message_streams::is_acknowledged() const {
   return std::all_of(peers_.begin(), peers_.end(), [this](const auto& entry) {
     const auto& x = entry.second;
-    return !x.has_link || !x.has_log || x.out.acknowledged == log_.end();
+    return !x.has_link || !x.has_log || x.out.acknowledged() == log_.end();
   });
 }
 
-std::optional<message_streams::peer_id>
-message_streams::first_hop(peer_id id, const peer& to) {
-  return to.has_link ? std::optional{id} : to.relay;
+bus_route message_streams::route_to(peer_id id, const peer& to) {
+  return {bus_, self_, id, to.has_link ? std::optional{id} : to.relay};
 }
 
 bool message_streams::send(peer_id to, const bus_record& x) {
   auto i = peers_.find(to);
-  return i != peers_.end() && send(to, i->second, x);
-}
-
-bool message_streams::send(peer_id id, const peer& to, const bus_record& x) {
-  if (to.has_link || !to.relay)
-    return bus_.send(id, x);
-  std::string source;
-  byte_writer{source}.u16(self_);
-  return bus_.send(*to.relay,
-                   {bus_kind::relayed, id, source, encode_bus_record(x)});
+  return i != peers_.end() && route_to(to, i->second).send(x);
 }
 
 void message_streams::handle(peer_id from, const bus_record& x,
@@ -209,7 +191,9 @@ void message_streams::receive(peer_id id, peer& from, const bus_record& x,
                               uint64_t now_ms) {
   switch (x.kind) {
     case bus_kind::log_request:
-      return receive_request(id, from, x, now_ms);
+      if (from.out.receive_request(x, run_, log_))
+        from.out.send_position(route_to(id, from), run_, has_messages_, now_ms);
+      return check_announcement(now_ms);
     case bus_kind::log_position:
       return receive_position(id, from, x, now_ms);
     case bus_kind::log_entry:
@@ -219,73 +203,13 @@ void message_streams::receive(peer_id id, peer& from, const bus_record& x,
   }
 }
 
-void message_streams::send_position(peer_id id, const peer& to,
-                                    uint64_t now_ms) {
-  std::string name;
-  byte_writer out{name};
-  out.u64(run_);
-  out.varint(now_ms);
-  out.u8(has_messages_ ? 1 : 0);
-  send(id, to, {bus_kind::log_position, to.out.sent, name, {}});
-}
-
-void message_streams::send_entry(peer_id id, peer& to,
-                                 std::string_view records) {
-  std::string name;
-  byte_writer out{name};
-  out.u64(run_);
-  out.varint(to.out.cursor - to.out.sent);
-  to.out.sent = to.out.cursor;
-  send(id, to, {bus_kind::log_entry, to.out.cursor, name, records});
-}
-
-bool message_streams::send_entries(peer_id id, peer& to) {
-  auto& out = to.out;
-  auto hop = first_hop(id, to);
-  if (!out.is_reading || out.cursor == log_.end() || !hop)
-    return false;
-  auto before = out.cursor;
-  if (out.cursor < log_.first() && bus_.has_room(*hop)) {
-    out.cursor = log_.first();
-    if (log_.has_removed_since(out.since_ms))
-      send_entry(id, to, encode_bus_record({bus_kind::log_loss, 0, {}, {}}));
-  }
-  while (out.cursor < log_.end() && bus_.has_room(*hop)) {
-    const auto& next = log_.at(out.cursor++);
-    if (next.time_ms >= out.since_ms
-        && (!next.has_changes || owner_.wants_changes(id)))
-      send_entry(id, to, next.records);
-  }
-  return out.cursor != before;
-}
-
 bool message_streams::flush() {
   log_.close_last_entry();
   auto has_sent = false;
   for (auto& [id, x] : peers_)
-    has_sent |= send_entries(id, x);
+    has_sent
+      |= x.out.send_entries(route_to(id, x), run_, log_, owner_.wants_changes);
   return has_sent;
-}
-
-void message_streams::receive_request(peer_id id, peer& from,
-                                      const bus_record& x, uint64_t now_ms) {
-  byte_reader in{x.name};
-  auto run = in.u64();
-  auto since_ms = in.varint();
-  auto flags = in.u8();
-  if (!in.ok())
-    return;
-  auto& out = from.out;
-  if (run == run_ && x.number <= log_.end()) {
-    if (!std::exchange(out.is_reading, true) || (flags & request_rewinds) != 0)
-      out.cursor = out.sent = x.number;
-    out.acknowledged = x.number;
-    out.since_ms = since_ms;
-    out.knows_of_messages = (flags & request_knows_of_messages) != 0;
-    check_announcement(now_ms);
-  }
-  if (run != run_ || (flags & request_wants_position) != 0)
-    send_position(id, from, now_ms);
 }
 
 void message_streams::send_request(peer_id id, peer& to, uint64_t now_ms) {
@@ -294,14 +218,14 @@ void message_streams::send_request(peer_id id, peer& to, uint64_t now_ms) {
   byte_writer out{name};
   out.u64(in.run);
   out.varint(in.since_ms);
-  out.u8(
-    static_cast<uint8_t>((in.has_gap ? request_rewinds : 0)
-                         | (to.has_link ? 0 : request_wants_position)
-                         | (in.has_messages ? request_knows_of_messages : 0)));
+  out.u8(static_cast<uint8_t>(
+    (in.has_gap ? log_request_rewinds : 0)
+    | (to.has_link ? 0 : log_request_wants_position)
+    | (in.has_messages ? log_request_knows_of_messages : 0)));
   in.has_gap = in.has_advanced = false;
   in.unacknowledged_bytes = 0;
   to.next_request_ms = now_ms + request_interval_ms;
-  send(id, to, {bus_kind::log_request, in.next, name, {}});
+  route_to(id, to).send({bus_kind::log_request, in.next, name, {}});
 }
 
 void message_streams::receive_position(peer_id id, peer& from,
@@ -325,7 +249,7 @@ void message_streams::receive_position(peer_id id, peer& from,
     in.is_open = true;
   }
   from.is_identified = true;
-  note_contact(from, now_ms);
+  from.note_contact(now_ms);
   in.has_gap = in.has_gap || is_new || x.number > in.next;
   if ((has_messages && !std::exchange(in.has_messages, true)) || is_new)
     send_request(id, from, now_ms);
@@ -339,7 +263,7 @@ void message_streams::receive_entry(peer_id id, peer& from, const bus_record& x,
   auto& in = from.in;
   if (!name.ok() || run != in.run || x.number <= in.next)
     return;
-  note_contact(from, now_ms);
+  from.note_contact(now_ms);
   in.has_gap = x.number - in.next > count;
   if (in.has_gap)
     return;
@@ -356,11 +280,6 @@ void message_streams::receive_entry(peer_id id, peer& from, const bus_record& x,
   }
   if (!in.is_open || in.unacknowledged_bytes >= max_unacknowledged_bytes)
     send_request(id, from, now_ms);
-}
-
-void message_streams::note_contact(peer& x, uint64_t now_ms) {
-  x.heard_ms = x.waiting_since_ms = now_ms;
-  x.is_overdue = false;
 }
 
 void message_streams::end_run(peer_id id, peer& x, uint64_t now_ms) {
@@ -403,11 +322,11 @@ void message_streams::watch_unlinked(peer_id id, peer& x, uint64_t now_ms) {
   }
   if (!is_awaited && !x.may_have_entries()) {
     x.relay.reset();
-    x.out.is_reading = false;
+    x.out.pause();
   } else if (now_ms >= x.next_request_ms) {
     if (is_silent || !x.relay) {
       choose_relay(id, x);
-      x.out.is_reading = false;
+      x.out.pause();
     }
     send_request(id, x, now_ms);
   }
@@ -427,15 +346,14 @@ void message_streams::tick(uint64_t now_ms) {
     } else {
       // A new session may lead to a new run, which its position will tell.
       if (x.is_identified)
-        note_contact(x, now_ms);
+        x.note_contact(now_ms);
       if ((x.in.has_gap || x.in.has_advanced) && now_ms >= x.next_request_ms)
         send_request(id, x, now_ms);
     }
-    // The peer must acknowledge the entries that it has no use for too.
-    if (begins_interval && x.out.is_reading && x.out.sent < x.out.cursor)
-      send_entry(id, x, {});
+    if (begins_interval)
+      x.out.send_progress(route_to(id, x), run_);
     if (x.has_log || !x.has_link)
-      needed = std::min(needed, x.out.acknowledged);
+      needed = std::min(needed, x.out.acknowledged());
   }
   log_.trim(needed, now_ms);
 }

@@ -3,8 +3,7 @@
 
 #pragma once
 
-#include "covey/core/redis/pubsub/message_bus.hpp"
-#include "covey/core/redis/pubsub/message_log.hpp"
+#include "covey/core/redis/pubsub/log_sender.hpp"
 
 namespace covey::core {
 
@@ -90,19 +89,6 @@ public:
   void tick(uint64_t now_ms);
 
 private:
-  /// How far a peer has read this node's log.
-  struct sending {
-    /// The peer has asked for entries since its link or relay began.
-    bool is_reading = false;
-    bool knows_of_messages = false;
-    /// The next entry to consider, and the end of those that were sent. The
-    /// peer has no use for the entries between the two.
-    uint64_t cursor = 0;
-    uint64_t sent = 0;
-    uint64_t acknowledged = 0;
-    /// The peer started at about this time, and wants no older entry.
-    uint64_t since_ms = 0;
-  };
   /// How far this node has read a peer's log.
   struct reading {
     /// 0: not known.
@@ -120,7 +106,7 @@ private:
     size_t unacknowledged_bytes = 0;
   };
   struct peer {
-    sending out;
+    log_sender out;
     reading in;
     uint64_t previous_run = 0;
     bool has_link = false;
@@ -141,19 +127,15 @@ private:
     bool may_have_entries() const {
       return gossip.may_run && gossip.has_port;
     }
+    void note_contact(uint64_t now_ms) {
+      heard_ms = waiting_since_ms = now_ms;
+      is_overdue = false;
+    }
   };
 
-  static std::optional<peer_id> first_hop(peer_id id, const peer& to);
-  bool send(peer_id id, const peer& to, const bus_record& x);
+  bus_route route_to(peer_id id, const peer& to);
   void handle_relayed(peer_id from, const bus_record& x, uint64_t now_ms);
   void receive(peer_id id, peer& from, const bus_record& x, uint64_t now_ms);
-
-  void send_position(peer_id id, const peer& to, uint64_t now_ms);
-  /// Sends the entry before the cursor, which stands for all unsent ones.
-  void send_entry(peer_id id, peer& to, std::string_view records);
-  bool send_entries(peer_id id, peer& to);
-  void receive_request(peer_id id, peer& from, const bus_record& x,
-                       uint64_t now_ms);
   void check_announcement(uint64_t now_ms);
 
   void send_request(peer_id id, peer& to, uint64_t now_ms);
@@ -161,7 +143,6 @@ private:
                         uint64_t now_ms);
   void receive_entry(peer_id id, peer& from, const bus_record& x,
                      uint64_t now_ms);
-  static void note_contact(peer& x, uint64_t now_ms);
   void choose_relay(peer_id id, peer& to) const;
   void watch_unlinked(peer_id id, peer& x, uint64_t now_ms);
   void end_run(peer_id id, peer& x, uint64_t now_ms);

@@ -1,8 +1,8 @@
 #define CAF_SUITE redis.replica_reads
 
 #include "covey/actors/redis/slot_map.hpp"
+#include "covey/core/base/request_hold.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>

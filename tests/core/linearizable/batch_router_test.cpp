@@ -2,8 +2,8 @@
 
 #define CAF_SUITE core.batch_router
 
+#include "covey/core/base/request_hold.hpp"
 #include "covey/core/linearizable/batch_router.hpp"
-#include "covey/core/linearizable/request_hold.hpp"
 
 #include <caf/test/unit_test.hpp>
 

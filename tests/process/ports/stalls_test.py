@@ -95,6 +95,8 @@ class StallTest(ProcessTest):
         blocked = self.connect(node)
         blocked.send(["BLPOP", "jobs", 0])
         self.connect(node).run(["RPUSH", "kept", "job"])
+        subscriber = self.connect(node)
+        subscriber.run(["SUBSCRIBE", "news"])
         for x in others:
             x.freeze()
         ends_at = time.monotonic() + STALL_SECONDS
@@ -114,6 +116,7 @@ class StallTest(ProcessTest):
         late.connect()
         late.send()
         self.assertIn(b"standalone", self.connect(node).run(["HELLO"]))
+        self.assertEqual(subscriber.run(["PING"]), [b"pong", b""])
         with self.connect(node) as departed:
             departed.send(["BRPOP", "kept", 0])
         time.sleep(max(0, ends_at - time.monotonic()))

@@ -93,7 +93,8 @@ class PowerLossTest(PowerLossCase):
         node.kill()
         # Each start adds a log file, and dies before WiredTiger syncs the directory.
         for _ in range(3):
-            node.disk.kill_at("sync", "WiredTigerLog.*")
+            number = int(max(node.data.glob("WiredTigerLog.*")).suffix[1:])
+            node.disk.kill_at("sync", f"WiredTigerLog.{number + 1:010}")
             outcome = subprocess.run(node.command(), capture_output=True, timeout=COMMAND_SECONDS)
             self.assertEqual(outcome.returncode, -signal.SIGKILL, outcome.stderr)
         synced = {name for _, name in node.disk.durable_entries()}
