@@ -19,7 +19,8 @@ bus_links::bus_links(redis::redis_host& host, node_context_ptr node)
   : host_(host), hub_(host.pubsub()), bus_(hub_.bus()), node_(std::move(node)) {
   if (node_->worker.index != redis::port_workers::first)
     return;
-  hub_.streams().start(node_->self, host.random(), now_ms());
+  hub_.streams().start(
+    node_->self, {host.random(), node_->run, node_->previous_run}, now_ms());
   hub_.on_closed = [this](core::member_index source, int64_t count) {
     node_->log->warn("redis-gateway: disconnecting {} subscribers, who may "
                      "have missed messages or events from {}",

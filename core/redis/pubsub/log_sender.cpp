@@ -25,13 +25,15 @@ bool bus_route::send(const bus_record& x) const {
                   {bus_kind::relayed, to, source, encode_bus_record(x)});
 }
 
-void log_sender::send_position(const bus_route& route, uint64_t run,
+void log_sender::send_position(const bus_route& route, const log_origin& origin,
                                bool has_messages, uint64_t now_ms) const {
   std::string name;
   byte_writer out{name};
-  out.u64(run);
+  out.u64(origin.run);
   out.varint(now_ms);
   out.u8(has_messages ? 1 : 0);
+  out.varint(origin.boot);
+  out.varint(origin.previous_boot);
   route.send({bus_kind::log_position, sent_, name, {}});
 }
 

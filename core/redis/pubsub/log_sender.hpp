@@ -30,12 +30,21 @@ struct bus_route {
   bool send(const bus_record& x) const;
 };
 
+/// What a node tells its peers about its log.
+struct log_origin {
+  /// Random. A port that restarts within its process begins a new run.
+  uint64_t run = 1;
+  /// The boot generations of the process and of the one before it.
+  uint64_t boot = 0;
+  uint64_t previous_boot = 0;
+};
+
 /// How far the peer has read the log. `run` identifies that log.
 class log_sender {
 public:
   /// Tells the peer which log this is, and where the sent entries end.
-  void send_position(const bus_route& route, uint64_t run, bool has_messages,
-                     uint64_t now_ms) const;
+  void send_position(const bus_route& route, const log_origin& origin,
+                     bool has_messages, uint64_t now_ms) const;
   /// Sends the entries for which the route has room. Returns false if there
   /// were none.
   bool

@@ -16,9 +16,11 @@ constexpr uint64_t prompt_exit_ms = 3'000;
 
 } // namespace
 
-void message_streams::start(peer_id self, uint64_t run, uint64_t now_ms) {
+void message_streams::start(peer_id self, const log_origin& origin,
+                            uint64_t now_ms) {
   self_ = self;
-  run_ = std::max<uint64_t>(run, 1);
+  origin_ = origin;
+  origin_.run = std::max<uint64_t>(origin.run, 1);
   started_ms_ = tick_ms_ = now_ms;
 }
 
@@ -52,7 +54,7 @@ void message_streams::connect(peer_id id, bool has_log, uint64_t now_ms) {
   x.out.pause();
   x.relay.reset();
   if (has_log) {
-    x.out.send_position(route_to(id, x), run_, has_messages_, now_ms);
+    x.out.send_position(route_to(id, x), origin_, has_messages_, now_ms);
     return send_request(id, x, now_ms);
   }
   // Such a node has discarded whatever it published without the link.
@@ -109,7 +111,7 @@ void message_streams::announce_messages(uint64_t now_ms) {
     return;
   for (const auto& [id, x] : peers_)
     if (x.has_log)
-      x.out.send_position(route_to(id, x), run_, has_messages_, now_ms);
+      x.out.send_position(route_to(id, x), origin_, has_messages_, now_ms);
   announcement_end_ms_ = now_ms + max_announcement_ms;
   check_announcement(now_ms);
 }
@@ -191,8 +193,9 @@ void message_streams::receive(peer_id id, peer& from, const bus_record& x,
                               uint64_t now_ms) {
   switch (x.kind) {
     case bus_kind::log_request:
-      if (from.out.receive_request(x, run_, log_))
-        from.out.send_position(route_to(id, from), run_, has_messages_, now_ms);
+      if (from.out.receive_request(x, origin_.run, log_))
+        from.out.send_position(route_to(id, from), origin_, has_messages_,
+                               now_ms);
       return check_announcement(now_ms);
     case bus_kind::log_position:
       return receive_position(id, from, x, now_ms);
@@ -207,8 +210,8 @@ bool message_streams::flush() {
   log_.close_last_entry();
   auto has_sent = false;
   for (auto& [id, x] : peers_)
-    has_sent
-      |= x.out.send_entries(route_to(id, x), run_, log_, owner_.wants_changes);
+    has_sent |= x.out.send_entries(route_to(id, x), origin_.run, log_,
+                                   owner_.wants_changes);
   return has_sent;
 }
 
@@ -234,12 +237,19 @@ void message_streams::receive_position(peer_id id, peer& from,
   auto run = name.u64();
   auto clock_ms = name.varint();
   auto has_messages = name.u8() != 0;
+  auto boot = name.varint();
+  auto previous_boot = name.varint();
   if (!name.ok() || run == from.previous_run)
     return;
   auto& in = from.in;
   auto is_new = run != in.run;
   if (is_new) {
-    end_run(id, from, now_ms);
+    // A whole process of the peer has come and gone unobserved.
+    if (from.boot != 0 && from.boot != boot && from.boot != previous_boot)
+      owner_.report_loss(id, missed::messages_and_changes);
+    else
+      end_run(id, from, now_ms);
+    from.boot = boot;
     from.previous_run = in.run;
     from.is_refused = false;
     in = {};
@@ -351,7 +361,7 @@ void message_streams::tick(uint64_t now_ms) {
         send_request(id, x, now_ms);
     }
     if (begins_interval)
-      x.out.send_progress(route_to(id, x), run_);
+      x.out.send_progress(route_to(id, x), origin_.run);
     if (x.has_log || !x.has_link)
       needed = std::min(needed, x.out.acknowledged());
   }

@@ -43,8 +43,8 @@ public:
   message_streams(message_bus& bus, owner with)
     : bus_(bus), owner_(std::move(with)) {}
 
-  /// `run` is random. Must be called before any peer is known.
-  void start(peer_id self, uint64_t run, uint64_t now_ms);
+  /// Must be called before any peer is known.
+  void start(peer_id self, const log_origin& origin, uint64_t now_ms);
 
   /// Call periodically for each other member.
   void note_member(peer_id id, gossip_report report, uint64_t now_ms);
@@ -109,6 +109,8 @@ private:
     log_sender out;
     reading in;
     uint64_t previous_run = 0;
+    /// The boot generation of the last run that was read. 0: not known.
+    uint64_t boot = 0;
     bool has_link = false;
     bool has_log = true;
     /// The link is known to lead to the run of `in`.
@@ -152,7 +154,7 @@ private:
   message_log log_;
   std::map<peer_id, peer> peers_;
   peer_id self_ = 0;
-  uint64_t run_ = 1;
+  log_origin origin_;
   uint64_t started_ms_ = 0;
   bool has_messages_ = false;
   std::optional<uint64_t> announcement_end_ms_;

@@ -63,7 +63,8 @@ struct fixture {
 
   void start(peer_id id) {
     nodes[id] = std::make_unique<node>();
-    nodes[id]->streams.start(id, ++last_run, now_ms);
+    auto previous_boot = std::exchange(boots[id], ++last_run);
+    nodes[id]->streams.start(id, {last_run, last_run, previous_boot}, now_ms);
     note_members(id);
   }
   void note_members(peer_id id) {
@@ -146,6 +147,7 @@ struct fixture {
   }
 
   std::array<std::unique_ptr<node>, 3> nodes;
+  std::array<uint64_t, 3> boots{};
   std::set<peer_id> down;
   uint64_t now_ms = 100'000;
   uint64_t last_run = 0;
@@ -248,6 +250,18 @@ CAF_TEST(a clean restart loses nothing) {
   rejoin(writer);
   run(1'000);
   CAF_CHECK(has_all());
+}
+
+CAF_TEST(a run that the reader never saw is a loss) {
+  nodes[writer]->streams.append({bus_kind::log_end, 0, {}, {}}, now_ms);
+  run(step_ms);
+  kill_writer();
+  start(writer);
+  publish();
+  start(writer);
+  rejoin(writer);
+  run(1'000);
+  CAF_CHECK(lost() == losses{missed::messages_and_changes});
 }
 
 CAF_TEST(a restarted reader gets what was published since its start) {
