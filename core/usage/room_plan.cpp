@@ -82,7 +82,7 @@ room_plan::room_plan(const keyspace& ks, const data_count& total) {
   quota_bytes_ = alone.quota_bytes;
   layout_ = layout_version(ks);
   auto ranges = partition_ranges(ks);
-  std::vector<room_demand> all_keys;
+  std::vector<room_demand> total_demands;
   std::vector<room_demand> used_keys;
   uint64_t fixed_sum = 0;
   for (const auto& range : ranges) {
@@ -91,12 +91,12 @@ room_plan::room_plan(const keyspace& ks, const data_count& total) {
       = std::min(std::max(x.fixed_bytes, alone.reserve_bytes), x.bytes);
     auto used = std::clamp(x.used_bytes, fixed, x.bytes);
     uint64_t slots = range.slots.end - range.slots.first;
-    all_keys.push_back({slots, used, x.bytes});
+    total_demands.push_back({slots, used, x.bytes});
     used_keys.push_back({slots, fixed, used});
     fixed_sum += fixed;
   }
   is_full_ = fixed_sum >= quota_bytes_;
-  auto idle_limits = divide_room(all_keys, quota_bytes_);
+  auto idle_limits = divide_room(total_demands, quota_bytes_);
   auto used_limits = divide_room(used_keys, quota_bytes_);
   for (size_t i = 0; i < ranges.size(); ++i) {
     auto& x = limits_[ranges[i].id] = alone;

@@ -496,8 +496,8 @@ private:
     auto& x = nodes[i];
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     conditions.rows_are_cached = x.rows_are_cached;
-    if (has_all_features)
-      conditions.features = {core::newest_epoch_format};
+    if (!has_all_features)
+      conditions.features = {core::format_of(core::feature::string_pieces)};
     conditions.shares_flusher = x.workers.size() > 2;
     run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
