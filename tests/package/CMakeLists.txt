@@ -5,8 +5,6 @@ set(CMAKE_CXX_STANDARD 17)
 
 if(HOW STREQUAL "package")
   find_package(covey 0.1 REQUIRED)
-  add_executable(released released.cpp)
-  target_link_libraries(released PRIVATE covey::client)
 elseif(HOW STREQUAL "fetch")
   include(FetchContent)
   FetchContent_Declare(covey GIT_REPOSITORY ${COVEY} GIT_TAG main)

@@ -4,9 +4,12 @@
 #include "core/epoch.hpp"
 
 #include <covey/client.hpp>
+#include <covey/feed.hpp>
 #include <covey/mergeable.hpp>
 #include <covey/messages.hpp>
+#include <covey/messages/network/dialer.hpp>
 #include <covey/scanner.hpp>
+#include <covey/transaction.hpp>
 #include <covey/watcher.hpp>
 #include <iostream>
 #include <stdexcept>

@@ -70,8 +70,7 @@ def read_build(build: Path) -> tuple[dict[Path, str], list[str]]:
         flags += [x for x in words if x.startswith(("-I", "-isystem", "-D", "-std="))]
         for source in INCLUDE.findall(Path(file).read_text()) if "/Unity/" in file else [file]:
             targets[relative(source)] = words[words.index("-o") + 1].split(".dir/")[0]
-    # tests/package/released.cpp uses the include paths of the first release.
-    return targets, [*dict.fromkeys(flags), f"-idirafter{build}/forwarding/0.1"]
+    return targets, list(dict.fromkeys(flags))
 
 
 def source_for(header: Path, sources: list[Path], selected: set[Path]) -> Path:

@@ -45,11 +45,13 @@ class PackageTest(unittest.TestCase):
             self.must("cp", "-r", ROOT / name, copy)
         return copy
 
-    def test_an_installed_covey_is_found_and_programs_of_the_first_release_compile(self) -> None:
+    def test_an_installed_covey_is_found_and_has_only_the_client_library(self) -> None:
         prefix = self.home / "prefix"
         self.must("cmake", "--install", BIN, "--prefix", prefix)
-        build = self.build("package", f"-DCMAKE_PREFIX_PATH={prefix}")
-        self.assertEqual(self.must(build / "released"), b"12739 QUORUM behind Y292ZXk=\n")
+        self.build("package", f"-DCMAKE_PREFIX_PATH={prefix}")
+        libraries = {x.stem.removeprefix("libcovey_") for x in prefix.rglob("*.a")}
+        self.assertEqual(libraries, {"client", "core", "messages", "network"})
+        self.assertFalse((prefix / "include/covey/client/command").exists())
         self.assertEqual(self.must(prefix / "bin" / "covey", "--version")[:5], b"covey")
 
         examples = self.home / "examples"
