@@ -315,30 +315,20 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
     target_link_libraries(coveyd PRIVATE ${MIMALLOC})
   endif()
 
-  file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp client/common/*.cpp
-       client/description/*.cpp client/import/*.cpp client/migration/*.cpp)
-  # These subcommands use client/archive, so they belong to covey_archive below.
-  set(archive_commands command_backup.cpp command_restore.cpp command_verify.cpp)
-  list(TRANSFORM archive_commands PREPEND ${PROJECT_SOURCE_DIR}/client/command/)
-  list(REMOVE_ITEM sources ${archive_commands} ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
+  set(folders command archive backup common description dynamodb import migration trigger)
+  list(TRANSFORM folders REPLACE ".+" "client/\\0/*.cpp")
+  file(GLOB sources CONFIGURE_DEPENDS ${folders})
+  list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
   # The sources that use CLI11 come first, so that only one unit compiles its templates.
   set(parsers ${sources})
   list(FILTER parsers INCLUDE REGEX "/(option[^/]*|cluster_options|command_words)\\.cpp$")
   list(PREPEND sources ${parsers})
   list(REMOVE_DUPLICATES sources)
   covey_library(command ${sources}
-                LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>
-                      $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ZLIB::ZLIB)
-  # Not part of covey_command, which is installed and must not need simdjson.
-  file(GLOB sources CONFIGURE_DEPENDS client/dynamodb/*.cpp client/trigger/*.cpp)
-  covey_library(table_import ${sources}
-                LINKS covey_archive covey_command covey_dynamodb nlohmann_json::nlohmann_json)
-  # Likewise, and only this program needs libcurl.
-  file(GLOB sources CONFIGURE_DEPENDS client/archive/*.cpp)
-  covey_library(archive ${sources} ${archive_commands}
-                LINKS covey_command covey_dynamodb CURL::libcurl pugixml::pugixml)
+                LINKS covey_client covey_dynamodb CLI11::CLI11 CURL::libcurl
+                      nlohmann_json::nlohmann_json pugixml::pugixml ZLIB::ZLIB)
   add_executable(covey client/command/main.cpp)
-  target_link_libraries(covey PRIVATE covey_archive covey_command covey_table_import covey_options)
+  target_link_libraries(covey PRIVATE covey_command covey_options)
 endif()
 
 if(PROJECT_IS_TOP_LEVEL AND NOT COVEY_CLIENT_ONLY)

@@ -11,7 +11,7 @@ namespace covey::client {
 
 namespace {
 
-constexpr const char* description
+constexpr const char* program_description
   = "covey manages a covey cluster from the command line: read and write keys, "
     "import\n"
     "and export data, take backups, change membership and monitor nodes.";
@@ -585,7 +585,7 @@ CLI::App& add_command(CLI::App& app, const char* name, const char* help,
 std::variant<options, int> parse_options(int argc, const char* const* argv) {
   options result;
   raw_options raw;
-  CLI::App app{description, "covey"};
+  CLI::App app{program_description, "covey"};
   app.require_subcommand(1);
   app.get_formatter()->column_width(32);
   add_global_options(app, result, raw);
