@@ -68,6 +68,12 @@ if(NOT COVEY_CLIENT_ONLY)
   find_package(pugixml REQUIRED)
   find_path(WIREDTIGER_INCLUDE_DIR wiredtiger.h REQUIRED)
   find_library(WIREDTIGER wiredtiger REQUIRED)
+  # covey edits WiredTiger's metadata and reads its blocks, and neither format is a public interface.
+  file(STRINGS "${WIREDTIGER_INCLUDE_DIR}/wiredtiger.h" wiredtiger_version
+       REGEX "WIREDTIGER_VERSION_STRING.*WiredTiger 3[.]2[.]1:")
+  if(NOT wiredtiger_version)
+    message(FATAL_ERROR "WiredTiger 3.2.1 is required, exactly: install libwiredtiger-dev of Debian 12 or 13.")
+  endif()
   find_library(MIMALLOC mimalloc REQUIRED)
   find_path(BOOST_INCLUDE_DIR boost/beast.hpp REQUIRED)
   find_path(LUA_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
