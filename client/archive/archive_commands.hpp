@@ -1,4 +1,4 @@
-// The modes of covey backup and covey restore. All throw `backup_error`.
+// The modes of covey backup and covey restore. All throw `tool_error`.
 
 #pragma once
 

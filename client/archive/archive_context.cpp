@@ -28,10 +28,10 @@ uint64_t steady_ms_plus(microseconds offset) {
 }
 
 [[noreturn]] void refuse_location(const backup_location& location) {
-  throw backup_error{"'" + location.store().path_of()
-                       + "' has the points of another cluster; "
-                         "a rebuilt or promoted cluster needs a new location",
-                     backup_error::kind::usage};
+  throw tool_error{"'" + location.store().path_of()
+                     + "' has the points of another cluster; "
+                       "a rebuilt or promoted cluster needs a new location",
+                   tool_error::kind::usage};
 }
 
 } // namespace
@@ -58,7 +58,7 @@ bool problem_list::attempt(const std::string& task,
   std::string error;
   try {
     work();
-  } catch (const backup_error& failed) {
+  } catch (const tool_error& failed) {
     error = failed.what();
   } catch (const core::dynamodb::api_error& damage) {
     error = damage.text;
@@ -104,7 +104,7 @@ wire::StatusReply archive_context::describe() {
                  std::min(cluster_ms, static_cast<int64_t>(wall_clock_ms())));
   choose_clock(std::abs(lead_ms) > tolerance_ms ? lead_ms : 0);
   if (!status.has_cluster_id())
-    throw backup_error{
+    throw tool_error{
       "continuous backup needs release 0.5.0; upgrade all nodes"};
   if (cluster_id_ != 0 && cluster_id_ != status.cluster_id())
     refuse_location(location);

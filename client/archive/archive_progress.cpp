@@ -25,7 +25,7 @@ archive_progress read_progress(backup_location& location) {
   std::string text;
   try {
     text = location.read_text(progress_object);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
   }

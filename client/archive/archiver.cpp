@@ -151,9 +151,9 @@ void archiver::announce() {
   context_.problems.attempt("the clock", [&] {
     if (latest_ms > now_ms + point_grace_ms
         && !description_.newest().is_checked)
-      throw backup_error{"a wrong clock has dated the newest points in the "
-                         "future, so --at cannot select them; correct the "
-                         "clocks, and run 'covey upgrade finish'"};
+      throw tool_error{"a wrong clock has dated the newest points in the "
+                       "future, so --at cannot select them; correct the "
+                       "clocks, and run 'covey upgrade finish'"};
   });
   wire::BackupRecord::Points next;
   next.set_problem(context_.problems.first());
@@ -200,7 +200,7 @@ bool archiver::maintain(const std::string& task, keyspace_archiver& points,
     context_.check_location();
     try {
       work();
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss())
         throw;
       context_.problems.note(task, error.what()

@@ -1,6 +1,6 @@
 #include "covey/client/archive/aws_profile.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/description/description.hpp"
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/parsing.hpp"
@@ -79,7 +79,7 @@ aws_settings read_aws_file(const std::string& path,
   std::string error;
   auto text = read_secret_file(path, error);
   if (!text)
-    throw backup_error{error};
+    throw tool_error{error};
   return parse_aws_settings(*text, profile);
 }
 

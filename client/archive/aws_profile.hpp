@@ -17,7 +17,7 @@ std::string environment_value(const char* name);
 std::string aws_profile_name();
 
 /// The profile's settings in a file that has profiles or shell variables.
-/// Throws `backup_error` if the file cannot be read.
+/// Throws `tool_error` if the file cannot be read.
 aws_settings read_aws_file(const std::string& path, const std::string& profile);
 
 /// The profile's settings in ~/.aws/credentials and ~/.aws/config, or in the

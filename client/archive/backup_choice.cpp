@@ -14,7 +14,7 @@ namespace covey::client {
 namespace {
 
 [[noreturn]] void refuse_choice(const std::string& why) {
-  throw backup_error{why, backup_error::kind::usage};
+  throw tool_error{why, tool_error::kind::usage};
 }
 
 chosen_backup backup_by_id(backup_location& location,
@@ -66,11 +66,11 @@ point_selection::description_from_points(const std::string& damage) {
   if (result.point.number == 0)
     return result;
   if (!choice_.skips_damage && !opts_.keyspace_given && !choice_.is_data_only)
-    throw backup_error{
+    throw tool_error{
       damage
         + "; add --data-only to restore the keyspaces without their ports, "
           "quotas and users",
-      backup_error::kind::damaged};
+      tool_error::kind::damaged};
   // A follower reads the description again and again.
   if (static std::string last; std::exchange(last, damage) != damage)
     print_warning(opts_.command,
@@ -100,7 +100,7 @@ backup_manifest point_selection::description_at(uint64_t time_ms) {
       return descriptions.read(number);
     if (descriptions.newest() != 0)
       return {};
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return description_from_points(error.what());
@@ -115,9 +115,9 @@ backup_chain point_selection::chain_at(const point_series& series,
   if (point.number == 0)
     point = choose_point(series, time_ms);
   if (!point.loss.empty() && !choice_.skips_damage)
-    throw backup_error{point.loss
-                         + "; add --skip-damaged to use the point before",
-                       backup_error::kind::missing};
+    throw tool_error{point.loss
+                       + "; add --skip-damaged to use the point before",
+                     tool_error::kind::missing};
   if (!point.loss.empty())
     damage_ = point.loss;
   if (gap.empty())
@@ -125,8 +125,8 @@ backup_chain point_selection::chain_at(const point_series& series,
   if (auto doubt
       = time_ms != UINT64_MAX ? doubt_about(series, point.number) : "";
       !doubt.empty() && !choice_.skips_damage)
-    throw backup_error{doubt + "; add --skip-damaged to use the point anyway",
-                       backup_error::kind::damaged};
+    throw tool_error{doubt + "; add --skip-damaged to use the point anyway",
+                     tool_error::kind::damaged};
   return restorable_chain(series, point.number, 0,
                           choice_.skips_damage ? &damage_ : nullptr);
 }
@@ -154,9 +154,9 @@ chosen_backup point_selection::at(uint64_t time_ms,
       return {};
     }
     if (!other_source(last, chain.back()).empty())
-      throw backup_error{"'" + location_.store().path_of(chain.back().id)
-                           + ".json' is a point of another cluster",
-                         backup_error::kind::damaged};
+      throw tool_error{"'" + location_.store().path_of(chain.back().id)
+                         + ".json' is a point of another cluster",
+                       tool_error::kind::damaged};
     const auto& saved = chain.back().keyspaces.front();
     // The description may have newer settings than an idle keyspace's point.
     last.keyspaces.push_back({has_same_layout(ks.settings, saved.settings)
@@ -240,7 +240,7 @@ chosen_backup choose_backup(backup_location& location,
   std::vector<std::string> ids;
   try {
     ids = location.backups();
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     refuse_choice(error.what());

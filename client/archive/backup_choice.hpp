@@ -21,7 +21,7 @@ struct chosen_backup {
 using keyspace_filter = std::function<bool(const wire::KeyspaceStatus&)>;
 
 /// Reads only the points of the keyspaces that --keyspace and `is_wanted`
-/// select. Throws `backup_error`.
+/// select. Throws `tool_error`.
 chosen_backup choose_backup(backup_location& location,
                             const common_arguments& opts,
                             const choice_arguments& choice,
@@ -29,7 +29,7 @@ chosen_backup choose_backup(backup_location& location,
 
 /// Its number is 0 if the location has no points. If the description is lost
 /// and `may_lack_settings`, the result has only the keyspaces of all series,
-/// and the time 0. Throws `backup_error`.
+/// and the time 0. Throws `tool_error`.
 backup_manifest newest_description(backup_location& location,
                                    const common_arguments& opts,
                                    bool may_lack_settings);

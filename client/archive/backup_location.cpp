@@ -23,10 +23,10 @@ std::unique_ptr<object_store> open_store(const location_arguments& opts) {
   if (opts.directory.rfind("s3://", 0) == 0)
     return open_bucket(opts.directory, opts.s3);
   if (opts.directory.find("://") < opts.directory.find('/'))
-    throw backup_error{
+    throw tool_error{
       "the location must be a directory or s3://BUCKET/PREFIX; give the "
       "service's URL with --s3-endpoint",
-      backup_error::kind::usage};
+      tool_error::kind::usage};
   return open_directory(opts.directory);
 }
 
@@ -46,31 +46,31 @@ std::string backup_location::key_for(std::string_view header) {
 
 std::string backup_location::decrypted(std::string bytes,
                                        const std::string& path) {
-  using kind = backup_error::kind;
+  using kind = tool_error::kind;
   core::byte_reader in{bytes};
   if (in.raw(encrypted_magic.size()) != encrypted_magic) {
     if (password_.empty())
       return bytes;
     // Throws for damage. A valid manifest may have been forged without the key.
     parse_manifest(bytes, path);
-    throw backup_error{
+    throw tool_error{
       "'" + path
         + "' is not encrypted; omit --encryption-key-file, or use "
           "a separate location for encrypted backups",
       kind::usage};
   }
   if (password_.empty())
-    throw backup_error{"'" + path + "' is encrypted; add --encryption-key-file",
-                       kind::usage};
+    throw tool_error{"'" + path + "' is encrypted; add --encryption-key-file",
+                     kind::usage};
   auto checksum = in.u64();
   auto rest = in.raw(in.remaining());
   if (rest.size() < manifest_header_bytes || core::hash64(rest) != checksum)
-    throw backup_error{"'" + path + "' is damaged: its checksum does not match",
-                       kind::damaged};
+    throw tool_error{"'" + path + "' is damaged: its checksum does not match",
+                     kind::damaged};
   auto text = network::decrypt(rest.substr(manifest_header_bytes),
                                key_for(rest.substr(0, manifest_header_bytes)));
   if (!text)
-    throw backup_error{
+    throw tool_error{
       "the key does not decrypt '" + path
         + "'; use the --encryption-key-file that it was written with",
       kind::usage};
@@ -86,8 +86,8 @@ backup_manifest backup_location::read(const std::string& name,
   if (result.id != id
       || (!result.base.empty()
           && (result.base >= id || !is_backup_id(result.base))))
-    throw backup_error{"'" + path + "' contains a different backup",
-                       backup_error::kind::damaged};
+    throw tool_error{"'" + path + "' contains a different backup",
+                     tool_error::kind::damaged};
   result.folder = name.substr(0, name.rfind('/'));
   return result;
 }
@@ -146,7 +146,7 @@ backup_chain backup_location::chain(const std::string& id, std::string& why) {
   try {
     for (; !next.empty(); next = result.back().base)
       result.push_back(backup(next));
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     why = error.what();

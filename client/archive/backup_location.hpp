@@ -11,7 +11,7 @@
 
 namespace covey::client {
 
-/// Failures throw `backup_error`. Thread-safe.
+/// Failures throw `tool_error`. Thread-safe.
 class backup_location {
 public:
   explicit backup_location(const location_arguments& opts);

@@ -12,13 +12,13 @@ backup_manifest manifest_of_cluster(const common_arguments& opts,
   if (opts.keyspace_given)
     result.only = opts.request.keyspace;
   if (opts.keyspace_given && find_keyspace(status, result.only) == nullptr)
-    throw backup_error{"there is no keyspace " + result.only,
-                       errc::unknown_keyspace};
+    throw tool_error{"there is no keyspace " + result.only,
+                     errc::unknown_keyspace};
   for (const auto& ks : status.keyspaces())
     if (!is_cache(ks) && (!opts.keyspace_given || ks.name() == result.only))
       result.keyspaces.emplace_back().settings = ks;
   if (result.keyspaces.empty())
-    throw backup_error{
+    throw tool_error{
       "a cache cannot be backed up; choose a keyspace with another policy"};
   return result;
 }
@@ -30,7 +30,7 @@ void add_description(const backup_arguments& opts, client& kv,
   if (auto error
       = save_description(opts, kv, status, opts.secrets_key, out.description);
       error.code != errc::none)
-    throw backup_error{"cannot save the users: " + error.text, error.code};
+    throw tool_error{"cannot save the users: " + error.text, error.code};
 }
 
 wire::StatusReply describe_with_id(const common_arguments& opts, client& kv) {
@@ -80,7 +80,7 @@ backup_manifest owner_of_backups(backup_location& location) {
   for (auto id = ids.rbegin(); id != ids.rend(); ++id)
     try {
       return location.backup(*id);
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss())
         throw;
     }
@@ -97,11 +97,11 @@ void check_owner(const backup_location& location, const backup_manifest& owner,
     = status.has_cluster_id() ? std::max<uint64_t>(status.cluster_id(), 1) : 0;
   if (auto why = owner.id.empty() ? "" : other_source(owner, next);
       !why.empty())
-    throw backup_error{"'" + location.store().path_of()
-                         + "' contains backups of " + why,
-                       owner.cluster == next.cluster && owner.only == only
-                         ? backup_error::kind::usage
-                         : backup_error::kind::failed};
+    throw tool_error{"'" + location.store().path_of() + "' contains backups of "
+                       + why,
+                     owner.cluster == next.cluster && owner.only == only
+                       ? tool_error::kind::usage
+                       : tool_error::kind::failed};
 }
 
 } // namespace covey::client

@@ -1,4 +1,4 @@
-// What a backup records about its cluster. Failures throw `backup_error`.
+// What a backup records about its cluster. Failures throw `tool_error`.
 
 #pragma once
 

@@ -53,7 +53,7 @@ void changed_keys::read(const std::vector<feed_shard>& ends) {
   while (!feed.is_done() && why_unknown_.empty()
          && (changes_.empty() || clock::now() < deadline)) {
     if (was_interrupted())
-      throw backup_error{"interrupted"};
+      throw tool_error{"interrupted"};
     auto batch = feed.next();
     if (batch.code == errc::cursor_lost || batch.code == errc::storage_failed)
       why_unknown_

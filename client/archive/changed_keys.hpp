@@ -25,7 +25,7 @@ public:
   changed_keys(client& kv, options given, const std::string& cursor);
 
   /// Reads the feeds up to `ends`, or without any, about up to their present
-  /// ends. Throws `backup_error` if the cluster is unavailable.
+  /// ends. Throws `tool_error` if the cluster is unavailable.
   void read(const std::vector<feed_shard>& ends);
 
   /// Why the keys are not known, so that a scan is needed. Empty if they are.

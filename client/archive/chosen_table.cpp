@@ -22,14 +22,14 @@ chosen_table choose_table(backup_location& location,
           found.emplace_back(from.keyspace, std::move(table));
   }
   if (found.empty())
-    throw backup_error{
+    throw tool_error{
       "backup " + newest.id + " has no table " + name
         + "; if the table was deleted, give an earlier time with --at",
-      backup_error::kind::usage};
+      tool_error::kind::usage};
   if (found.size() > 1)
-    throw backup_error{"several keyspaces have a table " + name
-                         + "; select one with --keyspace",
-                       backup_error::kind::usage};
+    throw tool_error{"several keyspaces have a table " + name
+                       + "; select one with --keyspace",
+                     tool_error::kind::usage};
   auto& [keyspace, record] = found.front();
   from.keyspace = keyspace;
   from.id = record.schema.id;

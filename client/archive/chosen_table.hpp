@@ -12,7 +12,7 @@ struct chosen_table {
   ddb::table_record record;
 };
 
-/// Throws `backup_error` unless exactly one of the keyspaces that --keyspace
+/// Throws `tool_error` unless exactly one of the keyspaces that --keyspace
 /// selects has the table.
 chosen_table choose_table(backup_location& location,
                           const common_arguments& opts,

@@ -96,7 +96,7 @@ content_comparison::compare(partition_snapshots& snapshot) {
   key_digests cluster{[&](backup_row& row) {
     while (taken == page.size()) {
       if (is_stopped())
-        throw backup_error{"interrupted"};
+        throw tool_error{"interrupted"};
       taken = 0;
       if (!pages.next(page)) {
         checked(pages.error());

@@ -32,7 +32,7 @@ public:
     return running_.wait_for(std::chrono::seconds{0})
            == std::future_status::ready;
   }
-  /// Once, after the end. Throws the comparison's `backup_error`.
+  /// Once, after the end. Throws the comparison's `tool_error`.
   outcome take_outcome() {
     return running_.get();
   }

@@ -6,7 +6,7 @@
 
 namespace covey::client {
 
-/// One thread uses it. Failures throw `backup_error`.
+/// One thread uses it. Failures throw `tool_error`.
 class description_recorder {
 public:
   explicit description_recorder(archive_context& context) : context_(context) {}

@@ -32,7 +32,7 @@ public:
     stop_.set_value();
     try {
       running_.get();
-    } catch (const backup_error&) {
+    } catch (const tool_error&) {
       return nullptr;
     }
     return std::move(changes_);

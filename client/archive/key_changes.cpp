@@ -78,7 +78,7 @@ void key_changes::read_block(run& x) {
     if (::pread(::fileno(file_.get()), result.data(), result.size(),
                 static_cast<off_t>(x.offset))
         != static_cast<ssize_t>(size))
-      throw backup_error{"cannot read a temporary file; check TMPDIR's disk"};
+      throw tool_error{"cannot read a temporary file; check TMPDIR's disk"};
     x.offset += size;
     return result;
   };

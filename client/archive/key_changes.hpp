@@ -19,7 +19,7 @@ struct key_change {
 };
 
 /// What exceeds the memory goes to a temporary file, as sorted runs. Failures
-/// throw `backup_error`.
+/// throw `tool_error`.
 class key_changes {
 public:
   /// By place.

@@ -48,7 +48,7 @@ uint64_t keyspace_archiver::take_point_now() {
     return served_ >= request;
   };
   if (!sleep_unless_interrupted(point_grace_ms, is_served) || !is_served())
-    throw backup_error{"waiting for the next point of " + task_};
+    throw tool_error{"waiting for the next point of " + task_};
   return state().point_ms;
 }
 
@@ -91,8 +91,8 @@ void keyspace_archiver::take_point() {
   auto request = requested_.load();
   try {
     taker_.take(request > served_);
-  } catch (const backup_error& error) {
-    if (error.cause != backup_error::kind::conflict)
+  } catch (const tool_error& error) {
+    if (error.cause != tool_error::kind::conflict)
       throw;
     // `covey backup` may have taken the number.
     taker_.load();

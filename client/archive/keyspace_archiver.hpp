@@ -34,7 +34,7 @@ public:
 
   progress state();
   /// Waits for a point that has all earlier writes, and returns its time.
-  /// Throws `backup_error` if that takes long.
+  /// Throws `tool_error` if that takes long.
   uint64_t take_point_now();
   /// The points up to this one are damaged.
   void report_damage(uint64_t number) {

@@ -168,7 +168,7 @@ void keyspace_copy::copy_patches(task& x, const std::string& end,
                                  part_writer& out) {
   auto add = [&](const backup_row& row) {
     if (has_failed_ || was_interrupted())
-      throw backup_error{"interrupted"};
+      throw tool_error{"interrupted"};
     out.add(row);
     bytes_ += row.key.size() + row.record.size();
     from_.rate.spend(row.key.size() + row.record.size());
@@ -177,9 +177,9 @@ void keyspace_copy::copy_patches(task& x, const std::string& end,
        x.patches.pop_front(), ++keys_)
     if (const auto& [place, changed] = *x.patches.front();
         !read_patch(from_.kv, whole_keyspace(), place, changed, add))
-      throw backup_error{"the change feed of keyspace " + from_.how.keyspace
-                           + " does not match its keys",
-                         backup_error::kind::damaged};
+      throw tool_error{"the change feed of keyspace " + from_.how.keyspace
+                         + " does not match its keys",
+                       tool_error::kind::damaged};
 }
 
 std::vector<backup_part> keyspace_copy::copy(task x, size_t number,
@@ -221,11 +221,11 @@ std::vector<backup_part> keyspace_copy::copy(task x, size_t number,
     from_.rate.spend(bytes);
   }
   if (is_stopped())
-    throw backup_error{"interrupted"};
+    throw tool_error{"interrupted"};
   // A leader's refusal of a snapshot says itself what to do.
   if (from_.snapshots != nullptr && pages.error().code == errc::bad_message)
-    throw backup_error{"keyspace " + from_.how.keyspace + ": "
-                       + pages.error().text};
+    throw tool_error{"keyspace " + from_.how.keyspace + ": "
+                     + pages.error().text};
   checked(pages.error());
   changes.finish();
   copy_patches(x, {}, out);
@@ -246,7 +246,7 @@ backup_keyspace keyspace_copy::copy_all(std::vector<task> ranges,
       for (auto i = next++; i < ranges.size() && !has_failed_;
            i = next++, ++finished)
         files[i] = copy(std::move(ranges[i]), first_number + i, base);
-    } catch (const backup_error&) {
+    } catch (const tool_error&) {
       // The first failure stops the other threads, and is the one to report.
       if (!has_failed_.exchange(true))
         throw;

@@ -34,7 +34,7 @@ private:
 request_options backup_requests(const common_arguments& opts,
                                 const std::string& keyspace);
 
-/// Reads several ranges at once. Failures throw `backup_error`.
+/// Reads several ranges at once. Failures throw `tool_error`.
 class keyspace_copy {
 public:
   struct source {

@@ -104,8 +104,8 @@ uint64_t live_tables::fill(const ddb::table_record& table,
   auto finish = [&to] {
     to.finish();
     if (auto failed = to.counts().failed; !failed.empty())
-      throw backup_error{"some items were not stored: "
-                         + to_string(failed.begin()->first)};
+      throw tool_error{"some items were not stored: "
+                       + to_string(failed.begin()->first)};
   };
   progress_line progress;
   uint64_t items = 0;
@@ -132,8 +132,8 @@ uint64_t live_tables::fill(const ddb::table_record& table,
   if (auto now = get(key);
       now.empty() || table_of_stored(now).schema.is_deleted)
     purge(table.schema.id, beat);
-  throw backup_error{"table " + table.name
-                     + " was deleted or changed during its restore"};
+  throw tool_error{"table " + table.name
+                   + " was deleted or changed during its restore"};
 }
 
 void live_tables::purge(uint32_t table, const heartbeat& beat) const {

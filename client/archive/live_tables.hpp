@@ -7,7 +7,7 @@
 
 namespace covey::client {
 
-/// Failures throw `backup_error`. Thread-safe.
+/// Failures throw `tool_error`. Thread-safe.
 class live_tables {
 public:
   live_tables(const common_arguments& opts, client& kv,

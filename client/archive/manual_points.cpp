@@ -20,9 +20,8 @@ backup_manifest take_point_now(archive_context& context,
       if (attempt == 1 || taker.newest().point.base_ms <= start_ms)
         taker.take(true);
       return taker.newest();
-    } catch (const backup_error& error) {
-      if (error.cause != backup_error::kind::conflict
-          || attempt == max_attempts)
+    } catch (const tool_error& error) {
+      if (error.cause != tool_error::kind::conflict || attempt == max_attempts)
         throw;
     }
 }

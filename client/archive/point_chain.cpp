@@ -39,7 +39,7 @@ private:
   /// The chain ends at the full form of this point.
   uint64_t full_ = 0;
   /// Each has a manifest, or why it could not be read.
-  std::map<name, std::variant<backup_manifest, backup_error>> known_;
+  std::map<name, std::variant<backup_manifest, tool_error>> known_;
 };
 
 void chain_walk::read_ahead(uint64_t number, uint64_t origin) {
@@ -58,7 +58,7 @@ void chain_walk::read_ahead(uint64_t number, uint64_t origin) {
   in_parallel(names.size(), threads, [&](size_t i) {
     try {
       found[i] = series_.read(names[i].first, names[i].second);
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss())
         throw;
       found[i] = error;
@@ -72,8 +72,8 @@ backup_manifest chain_walk::read(const name& x) {
   auto found = known_.extract(x);
   if (!found)
     return series_.read(x.first, x.second);
-  if (const auto* error = std::get_if<backup_error>(&found.mapped()))
-    throw backup_error{error->what(), error->cause};
+  if (const auto* error = std::get_if<tool_error>(&found.mapped()))
+    throw tool_error{error->what(), error->cause};
   return std::get<backup_manifest>(std::move(found.mapped()));
 }
 
@@ -86,7 +86,7 @@ std::optional<backup_manifest> chain_walk::read_derived(const name& x) {
             return chain_walk{series, {base, true, true}}.from(number);
           };
     return result;
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return std::nullopt;
@@ -117,14 +117,14 @@ backup_chain chain_walk::from(uint64_t number) {
     try {
       auto next = step(number, how_.ends_with_original && result.empty());
       if (wanted_ms != 0 && next.time_ms != wanted_ms)
-        throw backup_error{"'" + series_.store().path_of(next.id)
-                             + ".json' has been replaced, and is not the "
-                               "base of the next point",
-                           backup_error::kind::damaged};
+        throw tool_error{"'" + series_.store().path_of(next.id)
+                           + ".json' has been replaced, and is not the "
+                             "base of the next point",
+                         tool_error::kind::damaged};
       number = next.point.base;
       wanted_ms = next.point.base_ms;
       result.push_back(std::move(next));
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss() || how_.damage == nullptr)
         throw;
       *how_.damage = error.what();

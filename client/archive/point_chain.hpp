@@ -7,7 +7,7 @@
 namespace covey::client {
 
 /// A short chain that ends with the point. If `after` is one of its bases, the
-/// chain has only the changes since that point. Throws `backup_error`.
+/// chain has only the changes since that point. Throws `tool_error`.
 backup_chain chain_of(const point_series& series, uint64_t number,
                       uint64_t after = 0);
 

@@ -33,7 +33,7 @@ bool point_checker::is_chain_check_due() const {
 void point_checker::check_chain(uint64_t number) {
   try {
     series_.check_files(chain_of(series_, number));
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     report(error.what(), repair::new_chain);
@@ -59,7 +59,7 @@ void point_checker::finish_comparison() {
       try {
         result = comparison_->take_outcome();
         has_outcome_ = true;
-      } catch (const backup_error& error) {
+      } catch (const tool_error& error) {
         if (!error.is_data_loss())
           throw;
         report(error.what(), repair::new_chain);
@@ -103,8 +103,8 @@ bool point_checker::prepare(backup_manifest& next) {
         if (now_ms > std::max(point.compared_ms, started_ms_)
                        + 1000 * context_.opts.compare_interval_s
                        + 10 * point_grace_ms)
-          throw backup_error{"none has ended within --compare-every; raise "
-                             "--rate, of which they use a quarter"};
+          throw tool_error{"none has ended within --compare-every; raise "
+                           "--rate, of which they use a quarter"};
       });
   return has_outcome_ || repair_ != repair::none || is_comparison_due(next);
 }

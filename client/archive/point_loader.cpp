@@ -36,12 +36,12 @@ void point_loader::check(const backup_chain& chain) const {
   for (backup_row row; rows.next_or_throw(row);
        keys += row.begins_key() ? 1 : 0)
     if (was_interrupted())
-      throw backup_error{"interrupted"};
+      throw tool_error{"interrupted"};
   if (auto counted = chain.back().keyspaces.front().keys;
       !is_increment(chain) && keys != counted)
-    throw backup_error{chain.back().id + " has " + std::to_string(keys)
-                         + " keys instead of " + std::to_string(counted),
-                       backup_error::kind::damaged};
+    throw tool_error{chain.back().id + " has " + std::to_string(keys)
+                       + " keys instead of " + std::to_string(counted),
+                     tool_error::kind::damaged};
 }
 
 void point_loader::send_pieces() {
@@ -79,8 +79,8 @@ void point_loader::add_piece(backup_row row) {
 void point_loader::finish(record_loader& to) const {
   to.finish();
   if (was_interrupted() || to.counts().failures() != 0)
-    throw backup_error{"some keys of keyspace " + how_.keyspace
-                       + " were not applied"};
+    throw tool_error{"some keys of keyspace " + how_.keyspace
+                     + " were not applied"};
 }
 
 void point_loader::load(const backup_chain& chain, bool is_linearizable) {

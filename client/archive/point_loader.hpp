@@ -9,7 +9,7 @@
 
 namespace covey::client {
 
-/// Failures throw `backup_error`.
+/// Failures throw `tool_error`.
 class point_loader {
 public:
   /// `how` names the keyspace, and has its token. Unless it `takes_patches`,

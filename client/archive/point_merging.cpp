@@ -24,15 +24,15 @@ void write_merged(const point_series& series, const backup_chain& chain,
     for (backup_row row; rows.next_or_throw(row);
          keys += row.begins_key() ? 1 : 0) {
       if (was_interrupted())
-        throw backup_error{"interrupted"};
+        throw tool_error{"interrupted"};
       out.add(row);
     }
     auto merged = chain.back().keyspaces.front();
     // A full point lets older ones expire, so it must not hide a lost key.
     if (form == point_form::full && keys != merged.keys)
-      throw backup_error{result.id + " has " + std::to_string(keys)
-                           + " keys instead of " + std::to_string(merged.keys),
-                         backup_error::kind::damaged};
+      throw tool_error{result.id + " has " + std::to_string(keys)
+                         + " keys instead of " + std::to_string(merged.keys),
+                       tool_error::kind::damaged};
     merged.parts = out.finish();
     return merged;
   });

@@ -105,8 +105,8 @@ backup_manifest point_series::read(uint64_t number, point_form form) const {
   auto result = location_.read(id + ".json", id);
   if (result.point.number != number || result.point.base >= number
       || (!keyspace_.empty() && result.find(keyspace_) == nullptr))
-    throw backup_error{"'" + store().path_of(id) + ".json' is damaged",
-                       backup_error::kind::damaged};
+    throw tool_error{"'" + store().path_of(id) + ".json' is damaged",
+                     tool_error::kind::damaged};
   return result;
 }
 
@@ -114,8 +114,8 @@ std::optional<backup_manifest> point_series::find(uint64_t number,
                                                   point_form form) const {
   try {
     return read(number, form);
-  } catch (const backup_error& error) {
-    if (error.cause != backup_error::kind::missing)
+  } catch (const tool_error& error) {
+    if (error.cause != tool_error::kind::missing)
       throw;
     return std::nullopt;
   }
@@ -127,7 +127,7 @@ backup_manifest point_series::readable_up_to(uint64_t number) const {
        --number)
     try {
       return read(number);
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss())
         throw;
     }
@@ -143,9 +143,9 @@ void point_series::check_files(const backup_chain& chain) const {
         names->second = store().list(x.folder);
       if (!std::binary_search(names->second.begin(), names->second.end(),
                               part.file))
-        throw backup_error{"'" + store().path_of(x.folder + '/' + part.file)
-                             + "' is missing",
-                           backup_error::kind::missing};
+        throw tool_error{"'" + store().path_of(x.folder + '/' + part.file)
+                           + "' is missing",
+                         tool_error::kind::missing};
     }
 }
 
@@ -163,11 +163,11 @@ void point_series::write(backup_manifest& x, point_form form,
         location_.target(x, x.folder, stem, x.keyspaces.front().settings))};
     may_be_stored = true;
     location_.write(x.id + ".json", x);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     try {
-      if (!may_be_stored || error.cause == backup_error::kind::conflict)
+      if (!may_be_stored || error.cause == tool_error::kind::conflict)
         store().remove_all(x.folder, stem);
-    } catch (const backup_error&) {
+    } catch (const tool_error&) {
       // The files expire with their number.
     }
     throw;

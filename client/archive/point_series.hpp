@@ -23,7 +23,7 @@ enum class point_form : uint8_t {
 };
 
 /// It keeps no state, so that any thread or process can use the same series.
-/// Numbers count from 1, and 0 means none. Failures throw `backup_error`.
+/// Numbers count from 1, and 0 means none. Failures throw `tool_error`.
 class point_series {
 public:
   /// An empty name selects the series of the description.

@@ -77,9 +77,8 @@ void point_taker::turn_feed_on() const {
   std::lock_guard<std::mutex> guard{one_change};
   if (auto reply = context_.kv.change_keyspace(request, how_);
       reply.code() != 0)
-    throw backup_error{
-      "cannot turn the change feed on: " + reply.text()
-      + "; run the archiver as an administrator, at least once"};
+    throw tool_error{"cannot turn the change feed on: " + reply.text()
+                     + "; run the archiver as an administrator, at least once"};
   std::fprintf(
     stderr, "covey: backup: keyspace %s now has a change feed of its keys.\n",
     how_.keyspace.c_str());
@@ -88,9 +87,9 @@ void point_taker::turn_feed_on() const {
 backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
   const auto* ks = find_keyspace(status, how_.keyspace);
   if (ks == nullptr)
-    throw backup_error{"the keyspace no longer exists"};
+    throw tool_error{"the keyspace no longer exists"};
   if (ks->standby() != 0)
-    throw backup_error{
+    throw tool_error{
       "the keyspace is a standby, and is backed up after its promotion"};
   backup_manifest result;
   result.cluster = status.cluster();
@@ -159,7 +158,7 @@ backup_keyspace point_taker::scan(keyspace_copy& copy,
     auto result = copy.scan(chain_of(series_, next.point.base));
     read_ = {result.keys, copy.bytes_read()};
     return result;
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (error.is_data_loss())
       checker_.report(error.what(), repair::new_chain);
     throw;
@@ -184,10 +183,10 @@ backup_keyspace point_taker::read_changes(keyspace_copy& copy,
   result.keys += unchanged;
   read_.bytes = copy.bytes_read();
   if (counted && *counted - miscounted_keys_ != result.keys)
-    throw backup_error{"the point would have " + std::to_string(result.keys)
-                         + " keys, but the cluster has "
-                         + std::to_string(*counted),
-                       backup_error::kind::damaged};
+    throw tool_error{"the point would have " + std::to_string(result.keys)
+                       + " keys, but the cluster has "
+                       + std::to_string(*counted),
+                     tool_error::kind::damaged};
   const auto& opts = context_.opts;
   if (opts.follows
       && read_.bytes > (opts.interval_s * opts.rate_mb_per_s) << 20)
@@ -309,7 +308,7 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
     try {
       return scans ? scan(copy, next)
                    : read_changes(copy, changes->changes(), counted);
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!scans && error.is_data_loss())
         checker_.report(error.what(), repair::scan);
       throw;

@@ -18,7 +18,7 @@ public:
   /// all work from the cluster.
   void load();
   /// Adds a point if keys have changed, one is due, or it `is_forced`. Throws
-  /// `backup_error`.
+  /// `tool_error`.
   void take(bool is_forced);
   point_checker& checker() {
     return checker_;

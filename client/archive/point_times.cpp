@@ -11,7 +11,7 @@ namespace {
 uint64_t search_run(const point_series& series, uint64_t first, uint64_t last,
                     uint64_t time_ms) {
   // A lost manifest matters only if it may be the one that is wanted.
-  std::map<uint64_t, backup_error> lost;
+  std::map<uint64_t, tool_error> lost;
   uint64_t result = 0;
   for (auto end = last + 1; first < end;) {
     auto middle = first + (end - first) / 2;
@@ -26,19 +26,19 @@ uint64_t search_run(const point_series& series, uint64_t first, uint64_t last,
         end = middle;
       else
         first = (result = number) + 1;
-    } catch (const backup_error& error) {
+    } catch (const tool_error& error) {
       if (!error.is_data_loss())
         throw;
       lost.emplace(number, error);
     }
   }
   if (auto i = lost.find(first); i != lost.end())
-    throw backup_error{i->second.what()
-                         + (result == 0
-                              ? ""
-                              : "; the point before it is of "
-                                  + time_text(series.read(result).time_ms)),
-                       i->second.cause};
+    throw tool_error{i->second.what()
+                       + (result == 0
+                            ? ""
+                            : "; the point before it is of "
+                                + time_text(series.read(result).time_ms)),
+                     i->second.cause};
   return result;
 }
 

@@ -1,5 +1,5 @@
 // Which point stands for a time, and for which times none does
-// (docs/internals/design/backups.md). Failures throw `backup_error`.
+// (docs/internals/design/backups.md). Failures throw `tool_error`.
 
 #pragma once
 

@@ -45,7 +45,7 @@ class s3_client {
 public:
   explicit s3_client(s3_options options);
 
-  /// Returns the last response. Throws `backup_error` without credentials.
+  /// Returns the last response. Throws `tool_error` without credentials.
   s3_response send(s3_request request);
 
 private:

@@ -1,6 +1,6 @@
 #include "covey/client/archive/s3_credentials.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/wall_clock.hpp"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ credential_source::temporary(const std::function<s3_credentials()>& fetch) {
     auto left_ms
       = temporary_.expires_at_ms - std::min(temporary_.expires_at_ms, now_ms);
     renew_at_ms_ = now_ms + std::min(left_ms / 2, max_key_use_ms);
-  } catch (const backup_error&) {
+  } catch (const tool_error&) {
     if (temporary_.id.empty() || temporary_.expires_at_ms <= now_ms)
       throw;
     renew_at_ms_
@@ -54,7 +54,7 @@ s3_credentials credential_source::from_settings(aws_settings settings,
   if ((!identity.role.empty() && (file_.empty() || result.id.empty()))
       || (!settings["sso_account_id"].empty() && result.id.empty()
           && settings["credential_process"].empty()))
-    throw backup_error{
+    throw tool_error{
       "profile " + profile()
       + " needs a login that covey cannot do; use another profile that has "
         "'credential_process = aws configure export-credentials --profile "

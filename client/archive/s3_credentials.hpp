@@ -4,7 +4,7 @@
 
 #include "covey/client/archive/aws_profile.hpp"
 #include "covey/client/archive/temporary_credentials.hpp"
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 
 #include <functional>
 #include <mutex>
@@ -13,8 +13,8 @@
 namespace covey::client {
 
 /// Neither the environment nor the files name a key.
-struct no_access_key : backup_error {
-  using backup_error::backup_error;
+struct no_access_key : tool_error {
+  using tool_error::tool_error;
 };
 
 /// Thread-safe.
@@ -29,7 +29,7 @@ public:
   explicit credential_source(s3_credentials key) : fixed_(std::move(key)) {}
 
   /// Files are read for each call, so that keys can be rotated. A temporary key
-  /// is renewed before it expires. Throws `backup_error`.
+  /// is renewed before it expires. Throws `tool_error`.
   s3_credentials get();
   /// The service has refused the key. Returns whether another can be fetched.
   bool discard();

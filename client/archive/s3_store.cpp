@@ -69,9 +69,9 @@ public:
         = std::exchange(token, page.child_value("NextContinuationToken"));
       if (!is_valid || !page
           || (has_more && (token.empty() || token == previous)))
-        throw backup_error{"cannot list '" + path_of(folder)
-                           + "': the response is not a valid ListObjectsV2 "
-                             "page; check --s3-endpoint"};
+        throw tool_error{"cannot list '" + path_of(folder)
+                         + "': the response is not a valid ListObjectsV2 "
+                           "page; check --s3-endpoint"};
       // A console's "folder" is an object with an empty name.
       names.erase("");
       if (!has_more)
@@ -94,9 +94,9 @@ public:
       return check(response, "write", name);
     // The response to an earlier attempt may have been lost.
     if (read(name, 0, bytes.size() + 1) != bytes)
-      throw backup_error{"another 'covey backup' has written '" + path_of(name)
-                           + "'; run only one for each location",
-                         backup_error::kind::conflict};
+      throw tool_error{"another 'covey backup' has written '" + path_of(name)
+                         + "'; run only one for each location",
+                       tool_error::kind::conflict};
   }
 
   file_ptr create(const std::string&) override {
@@ -123,9 +123,9 @@ public:
     if (list(folder).empty())
       return folder;
     publish(folder);
-    throw backup_error{"another 'covey backup' has just written '"
-                         + path_of(folder) + "'",
-                       backup_error::kind::conflict};
+    throw tool_error{"another 'covey backup' has just written '"
+                       + path_of(folder) + "'",
+                     tool_error::kind::conflict};
   }
   void publish(const std::string& folder) override {
     remove(folder + unfinished_suffix);
@@ -135,9 +135,9 @@ private:
   /// With --s3-virtual-host, the location's bucket is in no request.
   void check_bucket(const std::string& listed) const {
     if (bucket_path_.empty() && !listed.empty() && listed != bucket_)
-      throw backup_error{"--s3-endpoint is that of bucket " + listed
-                           + ", not of " + bucket_,
-                         backup_error::kind::usage};
+      throw tool_error{"--s3-endpoint is that of bucket " + listed + ", not of "
+                         + bucket_,
+                       tool_error::kind::usage};
   }
 
   std::string target_of(const std::string& name) const {
@@ -147,10 +147,10 @@ private:
   void check(const s3_response& x, const std::string& action,
              const std::string& name) const {
     if (!x.ok())
-      throw backup_error{"cannot " + action + " '" + path_of(name)
-                           + "': " + x.cause,
-                         x.code == "NoSuchKey" ? backup_error::kind::missing
-                                               : backup_error::kind::failed};
+      throw tool_error{"cannot " + action + " '" + path_of(name)
+                         + "': " + x.cause,
+                       x.code == "NoSuchKey" ? tool_error::kind::missing
+                                             : tool_error::kind::failed};
   }
 
   s3_client service_;
@@ -183,15 +183,15 @@ std::unique_ptr<object_store> open_bucket(std::string location,
     text->erase(text->find_last_not_of('/') + 1);
   if (location.size() < std::strlen("s3://b")
       || location.find("//", 4) != std::string::npos)
-    throw backup_error{"the location must have the form s3://BUCKET/PREFIX",
-                       backup_error::kind::usage};
+    throw tool_error{"the location must have the form s3://BUCKET/PREFIX",
+                     tool_error::kind::usage};
   if (chosen.endpoint.rfind("https://", 0) != 0
       && chosen.endpoint.rfind("http://", 0) != 0)
-    throw backup_error{"give the URL of the S3 service with --s3-endpoint or "
-                       "AWS_ENDPOINT_URL_S3, "
-                       "such as https://s3."
-                         + chosen.region + ".amazonaws.com",
-                       backup_error::kind::usage};
+    throw tool_error{"give the URL of the S3 service with --s3-endpoint or "
+                     "AWS_ENDPOINT_URL_S3, "
+                     "such as https://s3."
+                       + chosen.region + ".amazonaws.com",
+                     tool_error::kind::usage};
   return std::make_unique<s3_store>(location, chosen);
 }
 

@@ -29,7 +29,7 @@ void for_each_string(
   for (backup_row row; rows.next_or_throw(row);) {
     auto record = core::decode_record(row.record);
     if (!record || record->siblings.size() != 1)
-      throw backup_error{"a record of keyspace " + x.keyspace + " is damaged"};
+      throw tool_error{"a record of keyspace " + x.keyspace + " is damaged"};
     f(row, core::unpack_string(std::string{record->siblings.front().value}));
   }
 }
@@ -79,7 +79,7 @@ std::string folder_of_table_backup(const std::string& keyspace,
   // folder.
   if (id.empty()
       || id.find_first_not_of("0123456789abcdef-") != std::string::npos)
-    throw backup_error{"the backup's ID is invalid"};
+    throw tool_error{"the backup's ID is invalid"};
   // A restored copy of the keyspace has the same IDs.
   return table_backups_folder + ('/' + keyspace + '@' + id);
 }

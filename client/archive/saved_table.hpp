@@ -12,7 +12,7 @@ namespace ddb = core::dynamodb;
 /// Called often during long work, which it ends by throwing.
 using heartbeat = std::function<void()>;
 
-/// Reads only the files that overlap the table. Failures throw `backup_error`.
+/// Reads only the files that overlap the table. Failures throw `tool_error`.
 struct saved_table {
   object_store& store;
   /// Empty for a table that is newer than the point, and so has no items.

@@ -69,19 +69,19 @@ private:
 };
 
 void standby::read_description() {
-  using kind = backup_error::kind;
+  using kind = tool_error::kind;
   // A follower needs no settings of the cluster.
   auto next = newest_description(location_, opts_,
                                  !opts_.promotes || opts_.choice.is_data_only
                                    || opts_.choice.skips_damage);
   if (next.point.number == 0)
-    throw backup_error{"'" + location_.store().path_of()
-                         + "' has no points; run 'covey backup --follow' "
-                           "against the primary cluster first",
-                       kind::usage};
+    throw tool_error{"'" + location_.store().path_of()
+                       + "' has no points; run 'covey backup --follow' "
+                         "against the primary cluster first",
+                     kind::usage};
   if (poll_.cluster_id != 0 && poll_.cluster_id != next.point.cluster_id)
-    throw backup_error{"'" + location_.store().path_of()
-                       + "' now has the points of another cluster"};
+    throw tool_error{"'" + location_.store().path_of()
+                     + "' now has the points of another cluster"};
   poll_.cluster_id = next.point.cluster_id;
   description_ = std::move(next);
   const auto& added = description_.point.new_keyspaces;
@@ -92,12 +92,12 @@ void standby::read_description() {
             || point_series{location_, name}.newest() != 0))
       description_.keyspaces.push_back(std::move(ks));
   if (description_.keyspaces.empty())
-    throw backup_error{"the archive has no keyspace " + opts_.request.keyspace,
-                       kind::usage};
+    throw tool_error{"the archive has no keyspace " + opts_.request.keyspace,
+                     kind::usage};
 }
 
 void standby::refresh() {
-  using kind = backup_error::kind;
+  using kind = tool_error::kind;
   poll_.progress = read_progress(location_);
   if (poll_.progress.description == 0
       || poll_.progress.description != description_.point.number
@@ -108,12 +108,12 @@ void standby::refresh() {
   note_cluster_clock(status_);
   poll_.has_marks = status_.has_backup();
   if (poll_.cluster_id != 0 && status_.cluster_id() == poll_.cluster_id)
-    throw backup_error{"this is the cluster that writes the archive; give a "
-                       "node of the standby with --node",
-                       kind::usage};
+    throw tool_error{"this is the cluster that writes the archive; give a "
+                     "node of the standby with --node",
+                     kind::usage};
   if (!status_.has_cluster_id())
-    throw backup_error{"a standby needs release 0.5.0; upgrade its nodes",
-                       kind::usage};
+    throw tool_error{"a standby needs release 0.5.0; upgrade its nodes",
+                     kind::usage};
 }
 
 void standby::check_source() {
@@ -130,11 +130,11 @@ void standby::check_source() {
     }
   }
   if (is_followed && !has_note && opts_.promotes)
-    throw backup_error{"the standby has not followed '"
-                         + location_.store().path_of()
-                         + "'; check the location, or discard the standby's "
-                           "data with 'covey keyspace alter NAME --standby 1'",
-                       backup_error::kind::usage};
+    throw tool_error{"the standby has not followed '"
+                       + location_.store().path_of()
+                       + "'; check the location, or discard the standby's "
+                         "data with 'covey keyspace alter NAME --standby 1'",
+                     tool_error::kind::usage};
 }
 
 bool standby::is_superseded() const {
@@ -272,10 +272,10 @@ void standby::warn_of_gaps() const {
 int standby::follow() {
   refresh();
   if (is_superseded())
-    throw backup_error{
+    throw tool_error{
       "the cluster is being promoted; if that was "
       "interrupted, repeat --promote, or set --standby 1 to follow anew",
-      backup_error::kind::usage};
+      tool_error::kind::usage};
   check_source();
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
@@ -296,7 +296,7 @@ int standby::follow() {
         return;
       drop_removed_keyspaces();
       if (description_.time_ms != 0 && claim_keyspaces() != exits::done)
-        throw backup_error{"a new keyspace of the primary cannot be followed"};
+        throw tool_error{"a new keyspace of the primary cannot be followed"};
     });
     if (has_ended) {
       std::fputs(
@@ -331,9 +331,9 @@ int standby::promote() {
     return x.standby() != 0 && description_.find(x.name()) != nullptr;
   });
   if (!is_standby && !opts_.with_description)
-    throw backup_error{"the cluster is not a standby; it is promoted already, "
-                       "or has not run --follow",
-                       backup_error::kind::usage};
+    throw tool_error{"the cluster is not a standby; it is promoted already, "
+                     "or has not run --follow",
+                     tool_error::kind::usage};
   check_source();
   auto uses_description = !opts_.choice.is_data_only && !opts_.keyspace_given
                           && !description_.description.text.empty();
@@ -341,7 +341,7 @@ int standby::promote() {
   if (auto error
       = uses_description ? settings.open(description_.description) : "";
       !error.empty())
-    throw backup_error{error, backup_error::kind::usage};
+    throw tool_error{error, tool_error::kind::usage};
   // An earlier promotion has lacked only the users.
   if (!is_standby)
     return uses_description ? settings.finish(false, true) : exits::done;
@@ -351,7 +351,7 @@ int standby::promote() {
     x.time_ms = x.keyspace.catch_up(poll_);
   });
   if (was_interrupted())
-    throw backup_error{"interrupted; the cluster is still a standby"};
+    throw tool_error{"interrupted; the cluster is still a standby"};
   // The ports get their keyspaces before any client is admitted. The users come
   // last, because they may take this command's rights away.
   if (auto code = uses_description ? settings.finish(true, false) : exits::done;

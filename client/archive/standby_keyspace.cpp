@@ -37,14 +37,14 @@ void check_standby_source(const restore_arguments& opts, client& kv,
                       is_linearizable(here)};
   if (auto x = marks.read().position;
       x && x->cluster_id != 0 && x->cluster_id != cluster_id)
-    throw backup_error{
+    throw tool_error{
       "keyspace " + here.name()
         + " is the standby of another cluster than the one in '"
         + opts.location.directory
         + "'; check the location, or discard the standby's data with 'covey "
           "keyspace alter "
         + here.name() + " --standby 1'",
-      backup_error::kind::usage};
+      tool_error::kind::usage};
 }
 
 bool has_standby_note(object_store& store, const wire::KeyspaceStatus& here) {
@@ -99,7 +99,7 @@ void standby_keyspace::save_position() {
   is_from_note_ = true;
   try {
     note_of(token()).write(to_text(position_));
-  } catch (const backup_error&) {
+  } catch (const tool_error&) {
     // A full bucket or a read-only key must not prevent a promotion.
     if (!opts_.promotes)
       throw;
@@ -202,7 +202,7 @@ standby_keyspace::changes_up_to(const backup_manifest& newest) const {
       = restorable_chain(series_, newest.point.number, position_.number);
     return result.front().point.base_ms == position_.time_ms ? result
                                                              : backup_chain{};
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return {};
@@ -275,35 +275,35 @@ void standby_keyspace::advance(const standby_poll& poll) {
     if (!position_.is_partial
         && position_.number == poll.progress.keyspaces.at(how_.keyspace).number)
       return;
-    throw backup_error{loss, backup_error::kind::missing};
+    throw tool_error{loss, tool_error::kind::missing};
   }
   if (number == 0)
-    throw backup_error{"keyspace " + how_.keyspace + " has no point yet"};
+    throw tool_error{"keyspace " + how_.keyspace + " has no point yet"};
   auto newest = series_.read(number);
   if (newest.is_checked && newest.point.cluster_id != poll.cluster_id)
-    throw backup_error{newest.id + " is a point of another cluster"};
+    throw tool_error{newest.id + " is a point of another cluster"};
   if (number == position_.number && newest.time_ms == position_.time_ms
       && !position_.is_partial)
     return;
   auto chain = changes_up_to(newest);
   if (chain.empty() && newest.time_ms < position_.time_ms
       && position_.number != 0 && newest.point.run <= position_.number)
-    throw backup_error{
+    throw tool_error{
       "keyspace " + how_.keyspace + " has a point of "
         + time_text(position_.time_ms) + ", but the location ends at "
         + time_text(newest.time_ms)
         + "; check the location, or discard the standby's data with 'covey "
           "keyspace alter "
         + how_.keyspace + " --standby 1'",
-      backup_error::kind::usage};
+      tool_error::kind::usage};
   if (!chain.empty() && !apply(chain)) {
     print_warning("restore", "keyspace " + how_.keyspace
                                + " differs from its point; loading it anew");
     chain.clear();
   }
   if (chain.empty() && !apply(restorable_chain(series_, number)))
-    throw backup_error{"keyspace " + how_.keyspace
-                       + " differs from the point that it has loaded"};
+    throw tool_error{"keyspace " + how_.keyspace
+                     + " differs from the point that it has loaded"};
   if (!opts_.promotes)
     print((opts_.json
              ? json_text({{"keyspace", how_.keyspace},
@@ -316,14 +316,14 @@ void standby_keyspace::advance(const standby_poll& poll) {
 uint64_t standby_keyspace::catch_up(const standby_poll& poll) {
   try {
     advance(poll);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     polls_ = 0;
     if (!error.is_data_loss() || position_.is_partial || !opts_.promotes)
       throw;
     if (!opts_.choice.skips_damage)
-      throw backup_error{error.what()
-                         + ("; --skip-damaged keeps the standby's point of "
-                            + time_text(position_.time_ms))};
+      throw tool_error{error.what()
+                       + ("; --skip-damaged keeps the standby's point of "
+                          + time_text(position_.time_ms))};
     print_warning("restore", error.what());
   }
   return applied_.point.number != 0 && applied_.time_ms == position_.time_ms

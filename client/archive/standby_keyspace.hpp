@@ -28,7 +28,7 @@ struct standby_poll {
 };
 
 /// The keyspace's option `standby` is a random token, and the cluster accepts
-/// only writes that carry it. Failures throw `backup_error`.
+/// only writes that carry it. Failures throw `tool_error`.
 class standby_keyspace {
 public:
   standby_keyspace(const restore_arguments& opts, client& kv,

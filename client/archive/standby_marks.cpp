@@ -45,8 +45,8 @@ wire::FeedPage standby_marks::ask(uint32_t slot,
                       .content)
         .feed();
   if (page.first_slot() != slot || page.end_slot() == slot)
-    throw backup_error{"the partitions of keyspace " + how_.keyspace
-                       + " are changing"};
+    throw tool_error{"the partitions of keyspace " + how_.keyspace
+                     + " are changing"};
   return page;
 }
 
@@ -98,8 +98,8 @@ void standby_marks::write(const std::optional<standby_position>& x,
                      + std::to_string(kv_.new_request_id().low));
   auto require = [this](bool is_unchanged) {
     if (!is_unchanged)
-      throw backup_error{"keyspace " + how_.keyspace
-                         + " has lost data while a point was being applied"};
+      throw tool_error{"keyspace " + how_.keyspace
+                       + " has lost data while a point was being applied"};
   };
   auto old = std::exchange(seen_, {});
   if (!is_linearizable_) {

@@ -25,7 +25,7 @@ standby_position parse_position(std::string_view text);
 
 /// A linearizable keyspace has a mark in each partition, so the marks go back
 /// with the data. That of a leaderless one is on every node. Failures throw
-/// `backup_error`.
+/// `tool_error`.
 class standby_marks {
 public:
   struct state {

@@ -175,13 +175,13 @@ void table_jobs::run(const std::string& subject, std::string claim) const {
   auto due = clock::now();
   auto beat = [&] {
     if (was_interrupted())
-      throw backup_error{"interrupted"};
+      throw tool_error{"interrupted"};
     if (clock::now() < due)
       return;
     due = clock::now() + claim_renewal_period;
     auto next = holder_ + std::to_string(due.time_since_epoch().count());
     if (!tables_.change_if({{key, claim, next}, {subject, value, value}}))
-      throw backup_error{
+      throw tool_error{
         "the job was cancelled, or another archiver has taken it over"};
     claim = next;
   };

@@ -18,7 +18,7 @@ namespace covey::client {
 namespace {
 
 [[noreturn]] void refuse_table(const std::string& why) {
-  throw backup_error{why, backup_error::kind::usage};
+  throw tool_error{why, tool_error::kind::usage};
 }
 
 void warn_of_table_settings(const ddb::table_record& source) {
@@ -90,17 +90,17 @@ int run_table_restore(const restore_arguments& opts, client& kv) {
   try {
     auto items = tables.fill(table, from, [] {
       if (was_interrupted())
-        throw backup_error{"interrupted"};
+        throw tool_error{"interrupted"};
     });
     print((opts.json ? json_text(
              {{"table", name}, {"items", items}, {"time", time_text(time_ms)}})
                      : name + ": " + std::to_string(items) + " items, as of "
                          + time_text(time_ms))
           + '\n');
-  } catch (const backup_error& error) {
-    throw backup_error{error.what()
-                       + ("; resume with --continue --at " + newest.id)
-                       + ", or delete table " + name};
+  } catch (const tool_error& error) {
+    throw tool_error{error.what()
+                     + ("; resume with --continue --at " + newest.id)
+                     + ", or delete table " + name};
   }
   warn_of_table_settings(source);
   return exits::done;

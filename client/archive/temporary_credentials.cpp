@@ -31,9 +31,9 @@ s3_credentials checked_key(s3_credentials key, const std::string& expiration,
     key.expires_at_ms = parse_time(expiration, 0).value_or(0);
   if (key.id.empty() || key.secret.empty() || key.expires_at_ms == 0
       || key.token.find_first_of("\r\n") != std::string::npos)
-    throw backup_error{source
-                       + " has not returned a valid AccessKeyId, "
-                         "SecretAccessKey and Expiration"};
+    throw tool_error{source
+                     + " has not returned a valid AccessKeyId, "
+                       "SecretAccessKey and Expiration"};
   return key;
 }
 
@@ -118,8 +118,8 @@ s3_credentials run_credential_process(const std::string& command) {
   const std::string source = "the profile's credential_process";
   auto output = output_of_command(command);
   if (!output)
-    throw backup_error{source
-                       + " has failed or takes too long; run it to see why"};
+    throw tool_error{source
+                     + " has failed or takes too long; run it to see why"};
   auto json = nlohmann::json::parse(*output, nullptr, false);
   auto text_of = [&json](const char* name) {
     auto field = json.find(name);
@@ -136,7 +136,7 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
   // Kubernetes replaces the token from time to time.
   auto token = read_secret_file(x.token_file, error);
   if (!token)
-    throw backup_error{error};
+    throw tool_error{error};
   token->erase(token->find_last_not_of(" \r\n") + 1);
   auto url = environment_value("AWS_ENDPOINT_URL_STS");
   if (url.empty())
@@ -155,7 +155,7 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
   pugi::xml_document xml;
   xml.load_buffer(response.body.data(), response.body.size());
   if (auto refusal = xml.child("ErrorResponse").child("Error"); !response.ok())
-    throw backup_error{
+    throw tool_error{
       "cannot assume role " + x.role + " at " + url + ": "
       + (response.status == 0
            ? response.cause

@@ -1,4 +1,4 @@
-// Access keys from a program or from STS. Failures throw `backup_error`.
+// Access keys from a program or from STS. Failures throw `tool_error`.
 
 #pragma once
 

@@ -30,9 +30,9 @@ file_ptr create_temporary_file() {
 
 void flush_temporary_file(std::FILE* file) {
   if (file == nullptr || std::fflush(file) != 0 || std::ferror(file) != 0)
-    throw backup_error{"cannot write a temporary file in " + temporary_folder()
-                       + ": " + std::strerror(errno)
-                       + "; set TMPDIR to a directory with free space"};
+    throw tool_error{"cannot write a temporary file in " + temporary_folder()
+                     + ": " + std::strerror(errno)
+                     + "; set TMPDIR to a directory with free space"};
 }
 
 } // namespace covey::client

@@ -1,4 +1,4 @@
-// Files without a name in $TMPDIR. Failures throw `backup_error`.
+// Files without a name in $TMPDIR. Failures throw `tool_error`.
 
 #pragma once
 

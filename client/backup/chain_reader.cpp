@@ -205,7 +205,7 @@ bool chain_reader::next(backup_row& row) {
 bool chain_reader::next_or_throw(backup_row& row) {
   auto has_row = next(row);
   if (!damage_.empty())
-    throw backup_error{damage_.front(), backup_error::kind::damaged};
+    throw tool_error{damage_.front(), tool_error::kind::damaged};
   return has_row;
 }
 

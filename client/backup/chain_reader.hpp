@@ -32,7 +32,7 @@ public:
 
   /// False at the end, and at damage unless that is skipped.
   bool next(backup_row& row);
-  /// Likewise, but damage throws a `backup_error`.
+  /// Likewise, but damage throws a `tool_error`.
   bool next_or_throw(backup_row& row);
   /// One line for each damaged file that has been read.
   const std::vector<std::string>& damage() const {

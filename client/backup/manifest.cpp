@@ -341,7 +341,7 @@ backup_manifest parse_manifest(const std::string& text,
   } catch (const std::exception& damage) {
     why = std::string{"is damaged: "} + damage.what();
   }
-  throw backup_error{"'" + path + "' " + why, backup_error::kind::damaged};
+  throw tool_error{"'" + path + "' " + why, tool_error::kind::damaged};
 }
 
 } // namespace covey::client

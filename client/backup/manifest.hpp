@@ -141,7 +141,7 @@ bool is_backup_id(const std::string& x);
 /// With a checksum and an end of line.
 std::string to_json(const backup_manifest& x);
 
-/// Throws a `backup_error` that names `path`.
+/// Throws a `tool_error` that names `path`.
 backup_manifest parse_manifest(const std::string& text,
                                const std::string& path);
 

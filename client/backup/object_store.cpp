@@ -94,8 +94,8 @@ public:
     if (!lock_)
       fail("open", folder, kind::usage);
     if (::flock(::fileno(lock_.get()), LOCK_EX | LOCK_NB) != 0)
-      throw backup_error{"another 'covey backup' or export is writing to '"
-                         + path_of() + "'"};
+      throw tool_error{"another 'covey backup' or export is writing to '"
+                       + path_of() + "'"};
     return true;
   }
 
@@ -107,7 +107,7 @@ public:
   }
 
 private:
-  using kind = backup_error::kind;
+  using kind = tool_error::kind;
 
   static std::string parent_of(const std::string& name) {
     return std::filesystem::path{name}.parent_path();
@@ -116,9 +116,9 @@ private:
   [[noreturn]] void fail(const char* action, const std::string& name,
                          kind why = kind::failed) const {
     std::string cause = std::strerror(errno);
-    throw backup_error{std::string{"cannot "} + action + " '" + path_of(name)
-                         + "': " + cause,
-                       why};
+    throw tool_error{std::string{"cannot "} + action + " '" + path_of(name)
+                       + "': " + cause,
+                     why};
   }
 
   /// Does not create the root, which may be a volume that is no longer mounted.
@@ -154,8 +154,7 @@ private:
       return rename(from, to);
     ::unlink(path_of(from).c_str());
     if (!is_linked)
-      throw backup_error{"'" + path_of(to) + "' exists already",
-                         kind::conflict};
+      throw tool_error{"'" + path_of(to) + "' exists already", kind::conflict};
     sync_folder(parent_of(to));
   }
 

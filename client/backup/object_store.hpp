@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 
 #include <cstdint>
 #include <cstdio>
@@ -21,7 +21,7 @@ using file_ptr = std::unique_ptr<std::FILE, close_file>;
 /// While an entry with this suffix exists, the folder without it is incomplete.
 inline constexpr const char* unfinished_suffix = ".unfinished";
 
-/// Names are relative paths. Failures throw `backup_error`. Thread-safe.
+/// Names are relative paths. Failures throw `tool_error`. Thread-safe.
 class object_store {
 public:
   explicit object_store(std::string root) : root_(std::move(root)) {}

@@ -6,7 +6,7 @@ std::string restore_note::read() const {
   try {
     auto text = store_.read(name_, 0, 256);
     return text.substr(0, text.find('\n'));
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return {};
@@ -16,7 +16,7 @@ std::string restore_note::read() const {
 void restore_note::remove() const {
   try {
     store_.remove(name_);
-  } catch (const backup_error&) {
+  } catch (const tool_error&) {
     // The location may be read-only, and the restore has succeeded anyway.
   }
 }

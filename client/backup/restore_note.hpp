@@ -7,7 +7,7 @@
 
 namespace covey::client {
 
-/// Failures throw `backup_error`.
+/// Failures throw `tool_error`.
 class restore_note {
 public:
   restore_note(object_store& store, std::string name)

@@ -43,7 +43,7 @@ std::string compressed_block(const std::string& rows) {
                 reinterpret_cast<const Bytef*>(rows.data()), rows.size(),
                 Z_BEST_SPEED)
       != Z_OK)
-    throw backup_error{"there is not enough memory to compress a block"};
+    throw tool_error{"there is not enough memory to compress a block"};
   result.resize(start + size);
   return result;
 }
@@ -163,7 +163,7 @@ void row_reader::fill_buffer(size_t bytes) {
       auto wanted = bytes - buffer_.size() + read_ahead_;
       append(store_.read(name_, seen_.bytes + buffer_.size(), wanted), wanted);
     }
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     why_ = error.what();

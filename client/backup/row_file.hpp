@@ -64,7 +64,7 @@ enum class row_format : uint8_t {
   compressed,
 };
 
-/// Writes a new file. Failures throw `backup_error`.
+/// Writes a new file. Failures throw `tool_error`.
 class row_writer {
 public:
   /// `part` has the name and the key.

@@ -48,7 +48,7 @@ bool row_source::switch_to_substitute(const std::string& problem) {
     if (hash != hash_)
       return false;
     substitute_ = std::move(next);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return false;
@@ -86,7 +86,7 @@ bool row_source::advance() {
   }
   try {
     return substitute_ && substitute_(head);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     damage_.emplace_back(error.what());

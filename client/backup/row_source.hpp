@@ -11,7 +11,7 @@ namespace covey::client {
 /// Reads the backup's files one after the other.
 class row_source {
 public:
-  /// Returns false at the end, and throws `backup_error` at damage.
+  /// Returns false at the end, and throws `tool_error` at damage.
   using row_function = std::function<bool(backup_row&)>;
 
   struct options {

@@ -117,15 +117,15 @@ void backup_run::find_base(const std::vector<std::string>& earlier) {
     std::this_thread::sleep_for(std::chrono::seconds{1});
     manifest_.id = id_of_time();
     if (manifest_.id <= earlier.back())
-      throw backup_error{"the latest backup is dated " + earlier.back()
-                         + ", which is in the future; check the clock"};
+      throw tool_error{"the latest backup is dated " + earlier.back()
+                       + ", which is in the future; check the clock"};
   }
   if (earlier.empty() || opts_.full)
     return;
   std::string why;
   auto chain = location_.chain(earlier.back(), why);
   if (!why.empty())
-    throw backup_error{why, backup_error::kind::damaged};
+    throw tool_error{why, tool_error::kind::damaged};
   // Each takes longer to read, and one that is damaged spoils those after it.
   if (chain.size() >= max_chain || !can_extend(chain, manifest_))
     return;
@@ -241,11 +241,11 @@ void backup_run::run() {
   auto folder = store_.stage(manifest_.id);
   try {
     copy_all(folder);
-  } catch (const backup_error&) {
+  } catch (const tool_error&) {
     try {
       store_.remove_all(folder);
       store_.remove(manifest_.id + unfinished_suffix);
-    } catch (const backup_error&) {
+    } catch (const tool_error&) {
       // A later backup removes the rest.
     }
     throw;
@@ -268,16 +268,16 @@ int run_backup(const options& all, client& kv) {
     else
       backup_run{opts, kv}.run();
     return exits::done;
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (error.code != errc::none || opts.follows)
       return report_failure(opts.command, error);
     return report_failure(
       opts.command,
-      backup_error{error.what()
-                   + std::string{error.is_data_loss()
-                                   ? "; use --full to take a full backup"
-                                   : ""}
-                   + ". Nothing was backed up"});
+      tool_error{error.what()
+                 + std::string{error.is_data_loss()
+                                 ? "; use --full to take a full backup"
+                                 : ""}
+                 + ". Nothing was backed up"});
   }
 }
 

@@ -98,7 +98,7 @@ void restore_run::note_begin(const backup_keyspace& ks) {
   try {
     if (!opts_.go_on)
       note_of(ks).write(chain_.back().id);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     std::fprintf(stderr,
                  "covey: restore: %s. If the restore is interrupted, "
                  "--continue will skip keys that were deleted.\n",
@@ -324,7 +324,7 @@ int run_restore(const options& all, client& kv) {
       return run_standby(opts, kv);
     return opts.table.empty() ? restore_run{opts, kv}.run()
                               : run_table_restore(opts, kv);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return report_failure(opts.command, error);
   } catch (const core::dynamodb::api_error& damage) {
     return stop_restore(damage.text, exits::unavailable);

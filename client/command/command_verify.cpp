@@ -27,7 +27,7 @@ std::string damage_in(const std::function<void()>& check) {
   try {
     check();
     return {};
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     if (!error.is_data_loss())
       throw;
     return error.what();
@@ -35,7 +35,7 @@ std::string damage_in(const std::function<void()>& check) {
 }
 
 [[noreturn]] void report_damage(const std::string& text) {
-  throw backup_error{text, backup_error::kind::damaged};
+  throw tool_error{text, tool_error::kind::damaged};
 }
 
 class backup_check {
@@ -329,7 +329,7 @@ int run_verify(const options& all) {
   const auto& opts = all.verify;
   try {
     return backup_check{opts}.run();
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return report_failure(opts.command, error);
   }
 }

@@ -10,7 +10,7 @@
 namespace covey::client {
 
 struct copy_context {
-  /// Throws a `backup_error` or a `table_error`.
+  /// Throws a `tool_error` or a `table_error`.
   explicit copy_context(const table_copy_arguments& given);
 
   /// A line on stderr.

@@ -8,7 +8,7 @@
 namespace covey::client {
 
 /// Spreads the digests over temporary files by key. Failures throw
-/// `backup_error`.
+/// `tool_error`.
 class digest_files {
 public:
   enum class side : uint8_t { source = 0, target = 1 };

@@ -1,7 +1,7 @@
 #include "covey/client/dynamodb/dynamodb_connection.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/dynamodb/client/http_messages.hpp"
 
@@ -240,7 +240,7 @@ dynamodb_response dynamodb_connection::send(std::string_view operation,
   try {
     if (to_.credentials)
       key = to_.credentials->get();
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return {call_result::transient, error.what()};
   }
   auto is_streams = is_streams_operation(operation);

@@ -1,6 +1,6 @@
 #include "covey/client/dynamodb/dynamodb_endpoint.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 
 #include <regex>
 

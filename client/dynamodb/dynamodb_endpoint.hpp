@@ -49,7 +49,7 @@ std::string own_region(const endpoint_options& given);
 
 /// Applies the defaults of AWS's tools, and the command's global options for
 /// TLS and timeouts. Only AWS itself requires an access key. Throws
-/// `backup_error`.
+/// `tool_error`.
 dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
                                    const cluster_options& global);
 

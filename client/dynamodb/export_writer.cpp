@@ -1,7 +1,7 @@
 #include "covey/client/dynamodb/export_writer.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
 #include "covey/client/backup/backup_time.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -59,8 +59,8 @@ std::string hex_of_md5(std::string_view digest) {
 [[noreturn]] void fail_export_file(const char* action,
                                    const std::string& path) {
   std::string cause = std::strerror(errno);
-  throw backup_error{std::string{"cannot "} + action + " '" + path
-                     + "': " + cause};
+  throw tool_error{std::string{"cannot "} + action + " '" + path
+                   + "': " + cause};
 }
 
 } // namespace
@@ -76,9 +76,8 @@ export_writer::export_writer(const std::string& directory)
   store_->lock({});
   for (const auto& name : store_->list({}))
     if (name != staged_ && name != "lost+found")
-      throw backup_error{"'" + directory
-                           + "' is not empty; give a new directory",
-                         backup_error::kind::usage};
+      throw tool_error{"'" + directory + "' is not empty; give a new directory",
+                       tool_error::kind::usage};
   store_->remove_all(staged_);
   open_file();
 }
@@ -155,8 +154,8 @@ std::string export_writer::md5_of(const std::string& name) const {
   if (!file || std::ferror(file.get()) != 0)
     fail_export_file("read", path);
   if (result.empty())
-    throw backup_error{"the manifests need MD5, which this system's OpenSSL "
-                       "forbids; run the export on another machine"};
+    throw tool_error{"the manifests need MD5, which this system's OpenSSL "
+                     "forbids; run the export on another machine"};
   return result;
 }
 

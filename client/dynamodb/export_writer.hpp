@@ -17,7 +17,7 @@ struct export_source {
 };
 
 /// The data files get their folder only when all are complete, so no importer
-/// can take a part of the table for the whole. Failures throw `backup_error`.
+/// can take a part of the table for the whole. Failures throw `tool_error`.
 class export_writer {
 public:
   /// The directory must be empty, or have only the files of a killed export.

@@ -257,7 +257,7 @@ table_error current_copy_error() {
             error.exit_code};
   } catch (const no_access_key& error) {
     return {error.what(), exits::usage};
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return {error.what(), exits::unavailable};
   } catch (const ddb::api_error& error) {
     return {"a response is malformed: " + error.text

@@ -21,7 +21,7 @@ namespace {
 /// Shows the progress, and ends the export after an interrupt.
 void watch_export(const export_writer& out, progress_line& progress) {
   if (was_interrupted())
-    throw backup_error{"interrupted; the incomplete export was removed"};
+    throw tool_error{"interrupted; the incomplete export was removed"};
   if (progress.is_due())
     progress.show("exported " + std::to_string(out.items()) + " items");
 }
@@ -91,7 +91,7 @@ export_source export_by_scan(const table_export_arguments& opts,
 }
 
 int stop_table_export(const std::string& why, int exit_code) {
-  report_failure("export", backup_error{why});
+  report_failure("export", tool_error{why});
   return exit_code;
 }
 
@@ -119,7 +119,7 @@ int export_table(const table_export_arguments& opts) {
                  + time)
           + '\n');
     return exits::done;
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return report_failure("export", error);
   } catch (const table_error& error) {
     return stop_table_export(error.what(), error.exit_code);

@@ -1,8 +1,8 @@
 #include "covey/client/trigger/trigger.hpp"
 
-#include "covey/client/backup/backup_error.hpp"
 #include "covey/client/backup/backup_time.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/trigger/deliveries.hpp"
 #include "covey/client/trigger/own_tables.hpp"
@@ -275,7 +275,7 @@ int run_trigger(const trigger_arguments& arguments) {
     auto passes = type == "RequestRejectedException"
                   || type == "ItemCollectionSizeLimitExceededException";
     return fail(error.what(), passes ? exits::unavailable : error.exit_code);
-  } catch (const backup_error& error) {
+  } catch (const tool_error& error) {
     return fail(error.what(), exits::usage);
   } catch (const core::dynamodb::api_error& error) {
     return fail("a response is malformed: " + error.text

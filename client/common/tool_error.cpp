@@ -1,4 +1,4 @@
-#include "covey/client/backup/backup_error.hpp"
+#include "covey/client/common/tool_error.hpp"
 
 #include "covey/client/common/report.hpp"
 
@@ -6,13 +6,13 @@
 
 namespace covey::client {
 
-int report_failure(const std::string& command, const backup_error& error) {
+int report_failure(const std::string& command, const tool_error& error) {
   if (error.code != errc::none)
     return report(command, {error.code, error.what()});
   std::fprintf(stderr, "covey: %s: %s.\n", command.c_str(),
                for_terminal(error.what()).c_str());
-  return error.cause == backup_error::kind::usage ? exits::usage
-                                                  : exits::unavailable;
+  return error.cause == tool_error::kind::usage ? exits::usage
+                                                : exits::unavailable;
 }
 
 } // namespace covey::client

@@ -1,4 +1,4 @@
-// The exception of the backup commands, in which nearly every call is I/O.
+// The exception of the commands in which nearly every call is I/O.
 
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace covey::client {
 
-struct backup_error : std::runtime_error {
+struct tool_error : std::runtime_error {
   enum class kind {
     /// Says nothing about the stored objects. A later attempt may succeed.
     failed,
@@ -21,9 +21,9 @@ struct backup_error : std::runtime_error {
     usage,
   };
 
-  explicit backup_error(const std::string& text, kind why = kind::failed)
+  explicit tool_error(const std::string& text, kind why = kind::failed)
     : std::runtime_error(text), cause(why) {}
-  backup_error(const std::string& text, errc from_cluster)
+  tool_error(const std::string& text, errc from_cluster)
     : std::runtime_error(text), code(from_cluster) {}
 
   bool is_data_loss() const {
@@ -36,13 +36,13 @@ struct backup_error : std::runtime_error {
 };
 
 /// Prints the error, and returns the exit code.
-int report_failure(const std::string& command, const backup_error& error);
+int report_failure(const std::string& command, const tool_error& error);
 
 /// Returns a result or page of the client library, or throws its error.
 template <class Result>
 Result checked(Result x) {
   if (!x.ok())
-    throw backup_error{x.text.empty() ? to_string(x.code) : x.text, x.code};
+    throw tool_error{x.text.empty() ? to_string(x.code) : x.text, x.code};
   return x;
 }
 
@@ -50,7 +50,7 @@ Result checked(Result x) {
 template <class Reply>
 Reply checked_reply(Reply x) {
   if (auto code = static_cast<errc>(x.code()); code != errc::none)
-    throw backup_error{x.text().empty() ? to_string(code) : x.text(), code};
+    throw tool_error{x.text().empty() ? to_string(code) : x.text(), code};
   return x;
 }
 
