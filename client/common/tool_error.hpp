@@ -17,22 +17,32 @@ struct tool_error : std::runtime_error {
     damaged,
     /// Another writer has created the object.
     conflict,
-    /// The command line is wrong for this location or cluster.
+    /// The command line is wrong for this location, cluster or endpoint.
     usage,
+    /// Repeating the command unchanged would fail again.
+    rejected,
+    /// A comparison has found differences.
+    drift,
   };
 
-  explicit tool_error(const std::string& text, kind why = kind::failed)
-    : std::runtime_error(text), cause(why) {}
+  /// `text` says what to do.
+  explicit tool_error(const std::string& text, kind why = kind::failed,
+                      std::string type = {})
+    : std::runtime_error(text), cause(why), error_type(std::move(type)) {}
   tool_error(const std::string& text, errc from_cluster)
     : std::runtime_error(text), code(from_cluster) {}
 
   bool is_data_loss() const {
     return cause == kind::missing || cause == kind::damaged;
   }
+  int exit_code() const;
 
   kind cause = kind::failed;
   /// Set if the cluster has failed a request.
   errc code = errc::none;
+  /// Set if a DynamoDB endpoint has failed a request, for example to
+  /// "ValidationException".
+  std::string error_type;
 };
 
 /// Prints the error, and returns the exit code.

@@ -143,7 +143,7 @@ bool is_source_unchanged(copy_context& x) {
         reader.acknowledge(page);
       }
     }
-  } catch (const table_error& error) {
+  } catch (const tool_error& error) {
     if (error.error_type != trimmed_records)
       throw;
     return false;

@@ -9,7 +9,7 @@
 namespace covey::client {
 
 /// A record has the whole item, so applying it again is harmless. Failures
-/// throw a `table_error`.
+/// throw a `tool_error`.
 class change_replay {
 public:
   explicit change_replay(copy_context& x);

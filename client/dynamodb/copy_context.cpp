@@ -62,7 +62,7 @@ void copy_context::say(const std::string& text) const {
 
 void copy_context::show_progress(const std::function<std::string()>& text) {
   if (was_interrupted())
-    throw table_error{"interrupted", exits::unavailable};
+    throw tool_error{"interrupted"};
   if (report.is_progress_due())
     report.show_progress(text());
 }

@@ -10,12 +10,12 @@
 namespace covey::client {
 
 struct copy_context {
-  /// Throws a `tool_error` or a `table_error`.
+  /// Throws a `tool_error`.
   explicit copy_context(const table_copy_arguments& given);
 
   /// A line on stderr.
   void say(const std::string& text) const;
-  /// Calls `text` if a line of progress is due. Throws a `table_error` after an
+  /// Calls `text` if a line of progress is due. Throws a `tool_error` after an
   /// interrupt.
   void show_progress(const std::function<std::string()>& text);
 

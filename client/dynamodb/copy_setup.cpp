@@ -18,7 +18,7 @@ constexpr const char* copy_again
   = "copy again into a new table, with --as and a new state file";
 
 [[noreturn]] void refuse_copy(const std::string& why) {
-  throw table_error{why, exits::rejected};
+  throw tool_error{why, tool_error::kind::rejected};
 }
 
 std::string stream_command(const remote_table& table, const char* setting) {
@@ -60,9 +60,8 @@ ddb::shard_listing enabled_stream(copy_context& x) {
     if (!result.is_enabling)
       return result;
     if (!retries.pause())
-      throw table_error{"the source's stream is not enabled yet; repeat the "
-                        "command when it is",
-                        exits::unavailable};
+      throw tool_error{"the source's stream is not enabled yet; repeat the "
+                       "command when it is"};
   }
 }
 
@@ -114,11 +113,11 @@ uint64_t start_of_changes(copy_context& x) {
                    : parse_time(text, stream.date_ms).value_or(0);
   if (time_ms <= replay_margin_ms
       || time_ms > stream.date_ms + replay_margin_ms)
-    throw table_error{
+    throw tool_error{
       opts.is_changes_only
         ? "--since needs a past time, such as 2027-01-05T14:03:00Z or 2h"
         : "manifest-summary.json of the export has no valid exportTime",
-      exits::usage};
+      tool_error::kind::usage};
   std::string advice = opts.is_changes_only
                          ? "; give --since the time up to which the target is "
                            "current, or copy the whole table"
@@ -214,15 +213,15 @@ void check_new_target(copy_context& x, const ddb::table_definition& target) {
 export_listing list_source_export(const copy_context& x) {
   auto result = list_export_files({x.opts.export_path});
   if (!result.error.empty())
-    throw table_error{result.error, exits::usage};
+    throw tool_error{result.error, tool_error::kind::usage};
   auto has_counts = std::all_of(result.files.begin(), result.files.end(),
                                 [](const export_file& file) {
                                   return file.items.has_value();
                                 });
   if (!has_counts || result.export_time.empty())
-    throw table_error{"--export needs the directory of a whole export, with "
-                      "manifest-summary.json and manifest-files.json",
-                      exits::usage};
+    throw tool_error{"--export needs the directory of a whole export, with "
+                     "manifest-summary.json and manifest-files.json",
+                     tool_error::kind::usage};
   const auto& id = x.definition.id;
   if (!result.table_id.empty() && !id.empty() && result.table_id != id)
     refuse_copy("'" + x.opts.export_path

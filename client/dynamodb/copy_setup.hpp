@@ -7,7 +7,7 @@
 
 namespace covey::client {
 
-// These functions throw a `table_error` if the copy must not go on.
+// These functions throw a `tool_error` if the copy must not go on.
 
 /// The files of --export, which must be a whole export of the source.
 export_listing list_source_export(const copy_context& x);

@@ -23,10 +23,10 @@ constexpr size_t max_saved_segments = 256;
 constexpr off_t owner_byte = 0;
 constexpr off_t handover_byte = 1;
 
-table_error state_file_error(const std::string& verb, const std::string& path) {
-  return {"cannot " + verb + " '" + path + "': " + std::strerror(errno)
-            + "; choose another file with --state",
-          exits::unavailable};
+tool_error state_file_error(const std::string& verb, const std::string& path) {
+  return tool_error{"cannot " + verb + " '" + path
+                    + "': " + std::strerror(errno)
+                    + "; choose another file with --state"};
 }
 
 struct flock lock_of(off_t byte) {
@@ -130,9 +130,9 @@ bool copy_state_file::has_other_owner() const {
 void copy_state_file::request_handover() {
   auto lock = lock_of(handover_byte);
   if (::fcntl(lock_file_, F_OFD_SETLK, &lock) != 0)
-    throw table_error{"another --finish uses '" + path_
-                        + "'; wait for its result",
-                      exits::rejected};
+    throw tool_error{"another --finish uses '" + path_
+                       + "'; wait for its result",
+                     tool_error::kind::rejected};
 }
 
 bool copy_state_file::is_handover_requested() const {
@@ -156,11 +156,11 @@ std::optional<copy_state> copy_state_file::read() const {
     }
   }
   if (!result)
-    throw table_error{"'" + path_
-                        + "' is not a state file of this release, or is "
-                          "damaged; check --state, or copy again into a new "
-                          "table, with --as and a new state file",
-                      exits::rejected};
+    throw tool_error{"'" + path_
+                       + "' is not a state file of this release, or is "
+                         "damaged; check --state, or copy again into a new "
+                         "table, with --as and a new state file",
+                     tool_error::kind::rejected};
   return result;
 }
 
@@ -182,7 +182,7 @@ std::map<std::string, copy_state> copy_states_beside(const std::string& path) {
     try {
       if (auto state = copy_state_file{other}.read())
         result.emplace(other, std::move(*state));
-    } catch (const table_error&) {
+    } catch (const tool_error&) {
       continue;
     }
   }

@@ -36,7 +36,7 @@ struct copy_state {
 };
 
 /// One process at a time owns the file, by a lock on PATH.lock. Failures throw
-/// a `table_error`.
+/// a `tool_error`.
 class copy_state_file {
 public:
   explicit copy_state_file(std::string path);

@@ -44,9 +44,9 @@ void copy_export_file(copy_context& x, copy_writer& writer,
                       const export_file& file) {
   uint64_t records = 0;
   auto damaged = [&file](const std::string& why) {
-    return table_error{"cannot copy '" + file.path + "': " + why
-                         + "; download the file again",
-                       exits::rejected};
+    return tool_error{"cannot copy '" + file.path + "': " + why
+                        + "; download the file again",
+                      tool_error::kind::rejected};
   };
   record_consumer consumer;
   consumer.take = [&](std::optional<std::string_view> record, uint64_t line) {
@@ -102,11 +102,11 @@ void copy_writer::flush() {
   if (refused_.empty())
     return;
   const auto& [key, why] = *refused_.begin();
-  throw table_error{"the target refuses the item " + key + ": " + why
-                      + "; correct the item in the source, or remove the "
-                        "target's index that the error names, then repeat the "
-                        "command",
-                    exits::rejected};
+  throw tool_error{"the target refuses the item " + key + ": " + why
+                     + "; correct the item in the source, or remove the "
+                       "target's index that the error names, then repeat the "
+                       "command",
+                   tool_error::kind::rejected};
 }
 
 void copy_items(copy_context& x) {

@@ -7,7 +7,7 @@
 
 namespace covey::client {
 
-/// Throws a `table_error` for the first write that fails. A version of an item
+/// Throws a `tool_error` for the first write that fails. A version of an item
 /// that the target refuses is replaced by the source's current one, because
 /// neither the stream nor an export can be corrected.
 class copy_writer {

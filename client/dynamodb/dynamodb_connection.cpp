@@ -122,8 +122,8 @@ CURL* new_curl_handle() {
 
 } // namespace
 
-table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
-                     const dynamodb_response& x) {
+tool_error error_of(const dynamodb_endpoint& from, std::string_view operation,
+                    const dynamodb_response& x) {
   const auto& type = x.error_type;
   auto cause = (type.empty() ? "" : type + ": ") + x.text;
   cause.erase(cause.find_last_not_of(".: ") + 1);
@@ -143,8 +143,9 @@ table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
   const auto& url = is_streams_operation(operation) && !from.streams_url.empty()
                       ? from.streams_url
                       : from.urls.front();
-  return {std::string{operation} + " at " + url + ": " + cause,
-          is_rejected ? exits::rejected : exits::unavailable, type};
+  return tool_error{
+    std::string{operation} + " at " + url + ": " + cause,
+    is_rejected ? tool_error::kind::rejected : tool_error::kind::failed, type};
 }
 
 dynamodb_connection::dynamodb_connection(dynamodb_endpoint to,

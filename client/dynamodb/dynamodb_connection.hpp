@@ -2,9 +2,8 @@
 
 #pragma once
 
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/dynamodb/dynamodb_endpoint.hpp"
-
-#include <stdexcept>
 
 namespace covey::client {
 
@@ -33,19 +32,9 @@ struct dynamodb_response {
   }
 };
 
-/// Ends a command that works on tables. The text says what to do.
-struct table_error : std::runtime_error {
-  table_error(const std::string& text, int code, std::string type = {})
-    : std::runtime_error(text), exit_code(code), error_type(std::move(type)) {}
-
-  int exit_code;
-  /// As in `dynamodb_response`.
-  std::string error_type;
-};
-
 /// Of a response that is no success.
-table_error error_of(const dynamodb_endpoint& from, std::string_view operation,
-                     const dynamodb_response& x);
+tool_error error_of(const dynamodb_endpoint& from, std::string_view operation,
+                    const dynamodb_response& x);
 
 /// For one thread at a time. It keeps its connection open, and follows no
 /// redirects. Only AWS is reached through the environment's proxy.
@@ -63,7 +52,7 @@ public:
                          retry_schedule& retries, bool is_confirmed);
   /// With the endpoint's retries.
   dynamodb_response call(std::string_view operation, std::string_view body);
-  /// Likewise, but throws a `table_error` unless the call succeeds.
+  /// Likewise, but throws a `tool_error` unless the call succeeds.
   dynamodb_response require(std::string_view operation, std::string_view body);
 
   const dynamodb_endpoint& endpoint() const {

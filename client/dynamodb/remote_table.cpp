@@ -48,18 +48,17 @@ remote_table::definition remote_table::wait_until(
     if (table && is_ready(*table))
       return *table;
     if (!retries.pause())
-      throw table_error{title() + " is " + (table ? table->status : "missing")
-                          + "; repeat the command when it is ready",
-                        exits::unavailable};
+      throw tool_error{title() + " is " + (table ? table->status : "missing")
+                       + "; repeat the command when it is ready"};
   }
 }
 
 remote_table::definition remote_table::describe() {
   auto table = find();
   if (!table || table->status == "DELETING")
-    throw table_error{title() + " does not exist in region " + endpoint().region
-                        + "; check the name, the URL and the region",
-                      exits::rejected};
+    throw tool_error{title() + " does not exist in region " + endpoint().region
+                       + "; check the name, the URL and the region",
+                     tool_error::kind::rejected};
   if (table->status != "CREATING")
     return *table;
   return wait_until([](const definition& x) {

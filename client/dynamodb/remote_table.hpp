@@ -7,7 +7,7 @@
 
 namespace covey::client {
 
-/// Failures throw a `table_error`, and malformed responses an `api_error`.
+/// Failures throw a `tool_error`, and malformed responses an `api_error`.
 class remote_table {
 public:
   using definition = core::dynamodb::table_definition;

@@ -19,12 +19,13 @@ uint64_t steady_time_ms() {
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
-table_error records_lost(const std::string& shard) {
-  return {"the stream has trimmed records of " + shard
-            + " before they were read. A stream keeps records for 24 hours, "
-              "and in covey only as many as dynamodb.stream-budget-mb and the "
-              "table's tag covey:stream-mb allow",
-          exits::rejected, trimmed_records};
+tool_error records_lost(const std::string& shard) {
+  return tool_error{
+    "the stream has trimmed records of " + shard
+      + " before they were read. A stream keeps records for 24 hours, "
+        "and in covey only as many as dynamodb.stream-budget-mb and the "
+        "table's tag covey:stream-mb allow",
+    tool_error::kind::rejected, trimmed_records};
 }
 
 /// Whether the shard can be opened by time again after a trim.
@@ -211,9 +212,8 @@ void stream_reader::work() {
     return;
   } catch (const ddb::api_error& error) {
     failure = std::make_exception_ptr(
-      table_error{"a response of the stream is malformed: " + error.text
-                    + "; check that the endpoint serves DynamoDB Streams",
-                  exits::unavailable});
+      tool_error{"a response of the stream is malformed: " + error.text
+                 + "; check that the endpoint serves DynamoDB Streams"});
   } catch (...) {
     failure = std::current_exception();
   }

@@ -11,7 +11,7 @@
 
 namespace covey::client {
 
-/// The `error_type` of a `table_error` that reports lost records.
+/// The `error_type` of a `tool_error` that reports lost records.
 inline constexpr const char* trimmed_records = "TrimmedDataAccessException";
 
 struct stream_reader_options {
@@ -34,7 +34,7 @@ struct stream_status {
   bool has_ended = false;
 };
 
-/// Throws a `table_error`, or an `api_error` for a malformed response.
+/// Throws a `tool_error`, or an `api_error` for a malformed response.
 core::dynamodb::shard_listing list_stream_shards(dynamodb_connection& link,
                                                  const std::string& arn);
 
@@ -50,7 +50,7 @@ public:
   stream_reader& operator=(const stream_reader&) = delete;
 
   /// The pages that have arrived, or that arrive first within `wait`. Each has
-  /// records, and no two have the same item. Throws a `table_error` once the
+  /// records, and no two have the same item. Throws a `tool_error` once the
   /// reader has failed, for example because records were trimmed.
   std::vector<page> take(std::chrono::milliseconds wait);
   /// All records of the page have been handled. Until then, neither its shard

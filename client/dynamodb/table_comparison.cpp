@@ -119,9 +119,8 @@ bool table_comparison::wait_for_changes() {
     if (std::exchange(last_ms, *applied_ms) < *applied_ms)
       patience = context_.source.endpoint().retries();
     if (patience.time_left().count() < 0)
-      throw table_error{"the copy applies no changes, so differences cannot be "
-                        "confirmed; check the output of --follow",
-                        exits::unavailable};
+      throw tool_error{"the copy applies no changes, so differences cannot be "
+                       "confirmed; check the output of --follow"};
     std::this_thread::sleep_for(comparison_wait);
   }
 }

@@ -25,7 +25,7 @@ struct comparison_hooks {
 };
 
 /// Scans both tables, and reads each difference again after the lag has passed.
-/// Names the first differences. Throws a `table_error` or a `tool_error`.
+/// Names the first differences. Throws a `tool_error`.
 comparison_result compare_tables(copy_context& x,
                                  const comparison_hooks& hooks);
 

@@ -61,10 +61,10 @@ void table_copy::own_state_file() {
     x.file.request_handover();
   while (!x.file.try_own()) {
     if (!x.opts.finishes)
-      throw table_error{"another covey copy-table uses '" + x.file.path()
-                          + "'; wait until it has copied all items, then run "
-                            "--verify or --finish",
-                        exits::rejected};
+      throw tool_error{"another covey copy-table uses '" + x.file.path()
+                         + "'; wait until it has copied all items, then run "
+                           "--verify or --finish",
+                       tool_error::kind::rejected};
     x.show_progress([] {
       return "waiting for the running copy to hand over";
     });
@@ -75,9 +75,9 @@ void table_copy::own_state_file() {
 void table_copy::verify(change_replay* replay) {
   auto& x = context_;
   if (!ddb::has_same_keys(x.target.describe(), x.definition))
-    throw table_error{"the tables have different primary keys; check the name "
-                      "of the target",
-                      exits::drift};
+    throw tool_error{"the tables have different primary keys; check the name "
+                     "of the target",
+                     tool_error::kind::drift};
   comparison_hooks hooks;
   hooks.tick = [replay] {
     if (replay != nullptr)
@@ -101,14 +101,14 @@ void table_copy::verify(change_replay* replay) {
   auto may_lag = !x.state.stream_arn.empty()
                  && x.state.reached == copy_step::following
                  && !hooks.applied_until_ms();
-  throw table_error{
+  throw tool_error{
     "the tables differ: " + text
       + (may_lag
            ? "; if the source was written since the copy, run --verify "
              "while --follow runs"
            : "; check that nothing else writes to the target. Write these "
              "items again in the source, or copy the table again"),
-    exits::drift};
+    tool_error::kind::drift};
 }
 
 std::string table_copy::follow() {
@@ -140,14 +140,14 @@ void table_copy::finish() {
 void table_copy::hand_over_to_applications() {
   try {
     activate_target(context_);
-  } catch (const table_error& error) {
+  } catch (const tool_error& error) {
     if (error.error_type.empty())
       throw;
-    throw table_error{std::string{error.what()}
-                        + ". The items are copied, but the target lacks the "
-                          "source's TTL or stream; remove the cause or enable "
-                          "them yourself, then repeat the command",
-                      error.exit_code};
+    throw tool_error{std::string{error.what()}
+                       + ". The items are copied, but the target lacks the "
+                         "source's TTL or stream; remove the cause or enable "
+                         "them yourself, then repeat the command",
+                     error.cause};
   }
   context_.state.reached = copy_step::finished;
   context_.file.write(context_.state);
@@ -173,19 +173,19 @@ std::string table_copy::run() {
   }
   if (x.state.reached == copy_step::finished) {
     if (!x.opts.finishes)
-      throw table_error{
+      throw tool_error{
         "the copy in '" + x.file.path()
           + "' is finished, and applications may have written "
             "to the target; delete that file to begin a new copy",
-        exits::rejected};
+        tool_error::kind::rejected};
     if (!is_source_unchanged(x))
-      throw table_error{
+      throw tool_error{
         "the copy in '" + x.file.path()
           + "' is finished, and the source may have been written since; such "
             "changes are not applied. If no application writes to the target, "
             "delete that file, and apply them with --changes-only --finish "
             "--verify",
-        exits::rejected};
+        tool_error::kind::rejected};
     x.say("the copy was finished earlier");
     if (x.opts.verifies)
       verify(nullptr);
@@ -243,26 +243,24 @@ void table_copy::print_json(const std::string& error) const {
   print(out.end_object().take() + '\n');
 }
 
-table_error current_copy_error() {
+tool_error current_copy_error() {
   if (was_interrupted())
-    return {"interrupted; repeat the command to resume", exits::unavailable};
+    return tool_error{"interrupted; repeat the command to resume"};
   try {
     throw;
-  } catch (const table_error& error) {
+  } catch (const no_access_key& error) {
+    return tool_error{error.what(), tool_error::kind::usage};
+  } catch (const tool_error& error) {
     if (error.error_type != trimmed_records)
       return error;
-    return {std::string{error.what()}
-              + ". The target lacks those changes; copy again into a new "
-                "table, with --as and a new state file",
-            error.exit_code};
-  } catch (const no_access_key& error) {
-    return {error.what(), exits::usage};
-  } catch (const tool_error& error) {
-    return {error.what(), exits::unavailable};
+    return tool_error{
+      std::string{error.what()}
+        + ". The target lacks those changes; copy again into a new "
+          "table, with --as and a new state file",
+      error.cause};
   } catch (const ddb::api_error& error) {
-    return {"a response is malformed: " + error.text
-              + "; check that both endpoints serve the DynamoDB API",
-            exits::unavailable};
+    return tool_error{"a response is malformed: " + error.text
+                      + "; check that both endpoints serve the DynamoDB API"};
   }
 }
 
@@ -280,7 +278,7 @@ int copy_table(const table_copy_arguments& opts) {
   } catch (const std::runtime_error&) {
     auto error = current_copy_error();
     failure = error.what();
-    code = error.exit_code;
+    code = error.exit_code();
     import_report{}.say("covey: copy-table: " + failure);
   }
   if (opts.json && copy)

@@ -58,9 +58,9 @@ exported_table describe_exported_table(dynamodb_connection& link,
   auto table = ddb::required_member(document.parse(response.text), "Table");
   if (auto status = ddb::text_member(table, "TableStatus");
       status == "CREATING" || status == "DELETING")
-    throw table_error{"table " + name + " is " + status
-                        + "; only an active table can be exported",
-                      exits::rejected};
+    throw tool_error{"table " + name + " is " + status
+                       + "; only an active table can be exported",
+                     tool_error::kind::rejected};
   return {{ddb::text_member(table, "TableArn"),
            ddb::text_member(table, "TableId"), response.date_ms},
           ddb::time_member(table, "CreationDateTime")};
@@ -84,15 +84,9 @@ export_source export_by_scan(const table_export_arguments& opts,
   auto after = describe_exported_table(link, opts.table);
   if (after.source.table_id != before.source.table_id
       || after.created_ms != before.created_ms)
-    throw table_error{"table " + opts.table
-                        + " was replaced during the Scan; export it again",
-                      exits::unavailable};
+    throw tool_error{"table " + opts.table
+                     + " was replaced during the Scan; export it again"};
   return before.source;
-}
-
-int stop_table_export(const std::string& why, int exit_code) {
-  report_failure("export", tool_error{why});
-  return exit_code;
 }
 
 } // namespace
@@ -100,10 +94,12 @@ int stop_table_export(const std::string& why, int exit_code) {
 int export_table(const table_export_arguments& opts) {
   catch_interrupt();
   if (opts.directory.find("://") != std::string::npos)
-    return stop_table_export(
-      "'" + opts.directory
-        + "' is a URL; export to a local directory, and then upload it",
-      exits::usage);
+    return report_failure(
+      "export",
+      tool_error{
+        "'" + opts.directory
+          + "' is a URL; export to a local directory, and then upload it",
+        tool_error::kind::usage});
   try {
     export_writer out{opts.directory};
     auto source = opts.endpoint.urls.empty() ? export_from_backup(opts, out)
@@ -121,10 +117,8 @@ int export_table(const table_export_arguments& opts) {
     return exits::done;
   } catch (const tool_error& error) {
     return report_failure("export", error);
-  } catch (const table_error& error) {
-    return stop_table_export(error.what(), error.exit_code);
   } catch (const ddb::api_error& damage) {
-    return stop_table_export(damage.text, exits::unavailable);
+    return report_failure("export", tool_error{damage.text});
   }
 }
 

@@ -59,7 +59,7 @@ public:
   table_scan& operator=(const table_scan&) = delete;
 
   /// The next page of any segment, if one arrives within `wait`. Throws a
-  /// `table_error` once the scan has failed.
+  /// `tool_error` once the scan has failed.
   std::optional<item_page> take(std::chrono::milliseconds wait);
   /// Whether all pages have been taken.
   bool is_finished() const;

@@ -65,13 +65,14 @@ std::vector<std::string> read_headers_file(const std::string& path) {
       continue;
     // The line may hold a secret.
     if (!is_header_line(line))
-      throw table_error{"line " + std::to_string(number)
-                          + " of --headers-file must be 'Name: value' in UTF-8",
-                        exits::usage};
+      throw tool_error{"line " + std::to_string(number)
+                         + " of --headers-file must be 'Name: value' in UTF-8",
+                       tool_error::kind::usage};
     result.emplace_back(line);
   }
   if (!in.eof())
-    throw table_error{"cannot read --headers-file " + path, exits::usage};
+    throw tool_error{"cannot read --headers-file " + path,
+                     tool_error::kind::usage};
   return result;
 }
 
@@ -79,8 +80,8 @@ std::vector<std::string> read_headers_file(const std::string& path) {
 
 std::vector<std::string> read_function_headers(const trigger_arguments& given) {
   if (!given.url_ca_file.empty() && !std::ifstream{given.url_ca_file})
-    throw table_error{"cannot read --post-ca " + given.url_ca_file,
-                      exits::usage};
+    throw tool_error{"cannot read --post-ca " + given.url_ca_file,
+                     tool_error::kind::usage};
   if (given.headers_file.empty())
     return {};
   return read_headers_file(given.headers_file);
@@ -139,7 +140,7 @@ void function_client::renew_headers() {
   try {
     if (auto lines = read_headers_file(headers_file_); !lines.empty())
       set_headers(lines);
-  } catch (const table_error&) {
+  } catch (const tool_error&) {
     // The file may be half written.
     return;
   }

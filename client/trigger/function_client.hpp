@@ -10,7 +10,7 @@
 
 namespace covey::client {
 
-/// The lines of --headers-file. Throws a `table_error` if it or --post-ca
+/// The lines of --headers-file. Throws a `tool_error` if it or --post-ca
 /// cannot be used.
 std::vector<std::string> read_function_headers(const trigger_arguments& given);
 

@@ -58,9 +58,9 @@ void prepare_own_table(dynamodb_connection& link, const std::string& table,
       auto found = core::dynamodb::required_member(
         document.parse(response.text), "Table");
       if (!has_string_keys(found, keys))
-        throw table_error{std::string{"the table "}.append(table).append(
-                            " has other keys than the trigger needs" + advice),
-                          exits::rejected};
+        throw tool_error{std::string{"the table "}.append(table).append(
+                           " has other keys than the trigger needs" + advice),
+                         tool_error::kind::rejected};
       if (core::dynamodb::text_member(found, "TableStatus") != "CREATING")
         return;
     } else if (response.error_type == core::dynamodb::not_found_error) {
@@ -70,14 +70,13 @@ void prepare_own_table(dynamodb_connection& link, const std::string& table,
     if (!response.ok() && response.error_type != "ResourceInUseException") {
       auto error
         = error_of(link.endpoint(), operation + (" of " + table), response);
-      throw table_error{error.what() + (" (the trigger's " + option + ')'),
-                        error.exit_code, error.error_type};
+      throw tool_error{error.what() + (" (the trigger's " + option + ')'),
+                       error.cause, error.error_type};
     }
   } while (retries.pause());
-  throw table_error{"the table " + table
-                      + " is still being created, or belongs to another region"
-                      + advice,
-                    exits::unavailable};
+  throw tool_error{"the table " + table
+                   + " is still being created, or belongs to another region"
+                   + advice};
 }
 
 } // namespace covey::client

@@ -75,9 +75,9 @@ void prepare_set_aside(const trigger_arguments& given,
   if (given.set_aside_file.empty())
     return;
   if (auto error = append_to_file(given.set_aside_file, {}); error != 0)
-    throw table_error{set_aside_file_error(given.set_aside_file, error)
-                        + "; check --set-aside-file",
-                      exits::usage};
+    throw tool_error{set_aside_file_error(given.set_aside_file, error)
+                       + "; check --set-aside-file",
+                     tool_error::kind::usage};
 }
 
 std::string set_aside(const trigger_arguments& given, dynamodb_connection& link,

@@ -8,7 +8,7 @@
 
 namespace covey::client {
 
-/// Creates the file or table, if `given` names one. Throws a `table_error`.
+/// Creates the file or table, if `given` names one. Throws a `tool_error`.
 void prepare_set_aside(const trigger_arguments& given,
                        dynamodb_connection& link);
 

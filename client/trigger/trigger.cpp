@@ -24,7 +24,13 @@ constexpr uint64_t report_interval_ms = 5000;
 constexpr std::chrono::hours endless_retries{24 * 365 * 10};
 
 dynamodb_endpoint endpoint_of_trigger(const trigger_arguments& given) {
-  auto result = resolve_endpoint(given.endpoint, given);
+  dynamodb_endpoint result;
+  try {
+    result = resolve_endpoint(given.endpoint, given);
+  } catch (const tool_error& error) {
+    // A service must not restart while its credentials are wrong.
+    throw tool_error{error.what(), tool_error::kind::usage};
+  }
   if (!given.removes)
     result.retry_limit = endless_retries;
   result.on_retries = [command = given.command](const std::string& cause) {
@@ -90,13 +96,13 @@ trigger_lease::checkpoint trigger_copy::first_checkpoint() {
   auto stream = table.find("StreamSpecification");
   auto is_enabled = stream ? stream->find("StreamEnabled") : std::nullopt;
   if (!is_enabled || !is_enabled->as_bool())
-    throw table_error{
+    throw tool_error{
       "the table has no stream; enable one with 'aws dynamodb update-table "
       "--endpoint-url "
         + link_.endpoint().urls.front() + " --table-name " + given_.table
         + " --stream-specification "
           "StreamEnabled=true,StreamViewType=NEW_AND_OLD_IMAGES'",
-      exits::rejected};
+      tool_error::kind::rejected};
   trigger_lease::checkpoint result;
   result.stream_arn = core::dynamodb::text_member(table, "LatestStreamArn");
   // LATEST becomes a time, so that a restart before the first record skips
@@ -107,9 +113,9 @@ trigger_lease::checkpoint trigger_copy::first_checkpoint() {
   else if (given_.start != "TRIM_HORIZON")
     since_ms = parse_time(given_.start, response.date_ms).value_or(0);
   if (since_ms >= response.date_ms + 1000)
-    throw table_error{"--start is in the future; the endpoint's time is "
-                        + time_text(response.date_ms),
-                      exits::usage};
+    throw tool_error{"--start is in the future; the endpoint's time is "
+                       + time_text(response.date_ms),
+                     tool_error::kind::usage};
   return result;
 }
 
@@ -177,21 +183,21 @@ void trigger_copy::check(const delivery_status& status) const {
                 + link_.endpoint().urls.front() + " --name " + given_.name
                 + " --remove', and start the trigger again";
   if (status.has_ended)
-    throw table_error{"the stream is disabled, so later changes are missing. "
-                      "All its records are delivered"
-                        + advice,
-                      exits::rejected};
+    throw tool_error{"the stream is disabled, so later changes are missing. "
+                     "All its records are delivered"
+                       + advice,
+                     tool_error::kind::rejected};
   try {
     if (status.failure)
       std::rethrow_exception(status.failure);
-  } catch (const table_error& error) {
+  } catch (const tool_error& error) {
     // The latter two follow a restore, or the expiry of a disabled stream.
     if (error.error_type != trimmed_records
         && error.error_type != core::dynamodb::validation_error
         && error.error_type != core::dynamodb::not_found_error)
       throw;
-    throw table_error{"the trigger cannot continue: " + (error.what() + advice),
-                      exits::rejected};
+    throw tool_error{"the trigger cannot continue: " + (error.what() + advice),
+                     tool_error::kind::rejected};
   }
 }
 
@@ -209,7 +215,7 @@ void trigger_copy::deliver(const std::vector<std::string>& headers) {
     return;
   try {
     check(status);
-  } catch (const table_error& error) {
+  } catch (const tool_error& error) {
     report(&status.progress, error.what());
     throw;
   }
@@ -268,15 +274,13 @@ int run_trigger(const trigger_arguments& arguments) {
       return copy.remove();
     copy.run();
     return exits::done;
-  } catch (const table_error& error) {
+  } catch (const tool_error& error) {
     // A full disk, a quota or a missing keyspace passes, so a service should
     // restart.
     const auto& type = error.error_type;
     auto passes = type == "RequestRejectedException"
                   || type == "ItemCollectionSizeLimitExceededException";
-    return fail(error.what(), passes ? exits::unavailable : error.exit_code);
-  } catch (const tool_error& error) {
-    return fail(error.what(), exits::usage);
+    return fail(error.what(), passes ? exits::unavailable : error.exit_code());
   } catch (const core::dynamodb::api_error& error) {
     return fail("a response is malformed: " + error.text
                   + "; check that the endpoint serves DynamoDB",

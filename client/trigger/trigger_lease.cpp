@@ -80,10 +80,10 @@ trigger_lease::read(retry_schedule retries) {
   try {
     return core::dynamodb::parse_checkpoint(response.text);
   } catch (const core::dynamodb::api_error& error) {
-    throw table_error{"the item " + address_.trigger + " of the table "
-                        + address_.table + " is no checkpoint: " + error.text
-                        + "; delete it, or choose another --name",
-                      exits::rejected};
+    throw tool_error{"the item " + address_.trigger + " of the table "
+                       + address_.table + " is no checkpoint: " + error.text
+                       + "; delete it, or choose another --name",
+                     tool_error::kind::rejected};
   }
 }
 
@@ -94,10 +94,10 @@ bool trigger_lease::acquire(const std::function<checkpoint()>& first) {
     auto seen = read(link_.endpoint().retries());
     // Starting again could skip records.
     if (!seen && has_existed_)
-      throw table_error{"the checkpoint of " + address_.trigger
-                          + " has been removed; to create the trigger again, "
-                            "repeat the command with a suitable --start",
-                        exits::rejected};
+      throw tool_error{"the checkpoint of " + address_.trigger
+                         + " has been removed; to create the trigger again, "
+                           "repeat the command with a suitable --start",
+                       tool_error::kind::rejected};
     has_existed_ = seen.has_value();
     if (seen && seen->holder != own_name_
         && !watch.has_ended(*seen, lease_clock_ms())) {
@@ -151,9 +151,9 @@ bool trigger_lease::remove() {
       return has_existed_;
     auto has_ended = watch.has_ended(*seen, lease_clock_ms());
     if (!has_ended && watch.has_seen_write())
-      throw table_error{for_terminal(seen->holder) + " is running the trigger "
-                          + address_.trigger + "; stop all its copies first",
-                        exits::rejected};
+      throw tool_error{for_terminal(seen->holder) + " is running the trigger "
+                         + address_.trigger + "; stop all its copies first",
+                       tool_error::kind::rejected};
     if (!std::exchange(has_existed_, true) && !has_ended)
       print("waiting up to " + std::to_string(seen->lease_ms / 1000)
             + " s for the lease to end\n");
@@ -167,7 +167,7 @@ bool trigger_lease::remove() {
       throw error_of(link_.endpoint(), "DeleteItem of " + address_.table,
                      response);
   }
-  throw table_error{"interrupted; repeat the command", exits::unavailable};
+  throw tool_error{"interrupted; repeat the command"};
 }
 
 } // namespace covey::client

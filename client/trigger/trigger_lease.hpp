@@ -23,7 +23,7 @@ public:
 
   /// Waits until no other copy holds the lease, and takes it. `first` gives the
   /// stream and position of a new trigger. False after an interrupt. Throws a
-  /// `table_error`.
+  /// `tool_error`.
   bool acquire(const std::function<checkpoint()>& first);
   /// As it was last sent.
   const checkpoint& held() const {
@@ -44,7 +44,7 @@ public:
   }
 
   /// Deletes the checkpoint when its lease has ended. False if there is none.
-  /// Throws a `table_error`, also if a copy is running.
+  /// Throws a `tool_error`, also if a copy is running.
   bool remove();
 
 private:
