@@ -10,6 +10,11 @@ namespace covey::client {
 /// By name, in lower case.
 using aws_settings = std::map<std::string, std::string>;
 
+/// Follows the cause of a failure to verify the certificate of S3 or STS.
+inline constexpr const char* aws_ca_advice
+  = "; set AWS_CA_BUNDLE to a file that has the service's CA, which then "
+    "replaces the system's CAs";
+
 /// Empty if the variable is not set.
 std::string environment_value(const char* name);
 

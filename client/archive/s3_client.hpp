@@ -5,6 +5,7 @@
 #include "covey/client/archive/archive_arguments.hpp"
 #include "covey/client/archive/s3_credentials.hpp"
 #include "covey/client/backup/object_store.hpp"
+#include "covey/client/common/http_connection.hpp"
 
 #include <atomic>
 #include <mutex>
@@ -49,16 +50,14 @@ public:
   s3_response send(s3_request request);
 
 private:
-  using handle = std::unique_ptr<void, void (*)(void*)>;
-
-  s3_response attempt(void* curl, const s3_request& request);
+  s3_response attempt(http_connection& link, const s3_request& request);
 
   s3_options options_;
   credential_source credentials_;
   /// Until then the endpoint may be wrong, so errors are retried only briefly.
   std::atomic<bool> has_responded_{false};
   std::mutex mutex_;
-  std::vector<handle> idle_;
+  std::vector<http_connection> idle_;
 };
 
 } // namespace covey::client

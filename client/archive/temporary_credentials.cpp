@@ -8,7 +8,6 @@
 
 #include <array>
 #include <csignal>
-#include <curl/curl.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <pugixml.hpp>
@@ -22,7 +21,7 @@ namespace {
 
 constexpr size_t max_credential_bytes = 64 << 10;
 constexpr auto credential_process_timeout = std::chrono::seconds{60};
-constexpr long sts_timeout_s = 20;
+constexpr std::chrono::seconds sts_timeout{20};
 
 /// `source` names where the key is from.
 s3_credentials checked_key(s3_credentials key, const std::string& expiration,
@@ -79,35 +78,20 @@ std::optional<std::string> output_of_command(std::string command) {
   return has_ended && status == 0 ? std::optional{output} : std::nullopt;
 }
 
-size_t receive_sts_body(char* bytes, size_t, size_t count, void* body) {
-  return static_cast<std::string*>(body)->append(bytes, count).size()
-             <= max_credential_bytes
-           ? count
-           : 0;
-}
-
-s3_response post_form(const std::string& url, const std::string& form) {
-  std::unique_ptr<void, void (*)(void*)> curl{curl_easy_init(),
-                                              curl_easy_cleanup};
-  auto set = [&curl](CURLoption option, auto value) {
-    curl_easy_setopt(curl.get(), option, value);
+/// Retries transient failures for a few seconds.
+http_response post_to_sts(const std::string& url, const std::string& form) {
+  http_request request{"POST", url, {}, form};
+  request.tls.ca_file = environment_value("AWS_CA_BUNDLE");
+  request.max_response_bytes = max_credential_bytes;
+  request.timeout = sts_timeout;
+  http_connection link;
+  auto is_transient = [](const http_response& x) {
+    return x.status == 0 || x.status == 429 || x.status >= 500;
   };
-  s3_response result;
-  set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_PROTOCOLS_STR, "http,https");
-  set(CURLOPT_POSTFIELDS, form.c_str());
-  if (auto bundle = environment_value("AWS_CA_BUNDLE"); !bundle.empty())
-    set(CURLOPT_CAINFO, bundle.c_str());
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_TIMEOUT, sts_timeout_s);
-  set(CURLOPT_WRITEFUNCTION, receive_sts_body);
-  set(CURLOPT_WRITEDATA, &result.body);
-  if (auto code = curl_easy_perform(curl.get()); code != CURLE_OK)
-    result.cause = curl_easy_strerror(code);
-  else
-    curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &result.status);
-  result.is_transient
-    = result.status == 0 || result.status == 429 || result.status >= 500;
+  auto result = link.send(request);
+  for (retry_schedule retries{std::chrono::seconds{5}};
+       is_transient(result) && retries.pause();)
+    result = link.send(request);
   return result;
 }
 
@@ -148,13 +132,11 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
               + uri_escaped(x.role) + "&RoleSessionName="
               + uri_escaped(x.session.empty() ? "covey" : x.session)
               + "&WebIdentityToken=" + uri_escaped(*token);
-  auto response = post_form(url, form);
-  for (retry_schedule retries{std::chrono::seconds{5}};
-       response.is_transient && retries.pause();)
-    response = post_form(url, form);
+  auto response = post_to_sts(url, form);
   pugi::xml_document xml;
   xml.load_buffer(response.body.data(), response.body.size());
-  if (auto refusal = xml.child("ErrorResponse").child("Error"); !response.ok())
+  if (auto refusal = xml.child("ErrorResponse").child("Error");
+      response.status != 200)
     throw tool_error{
       "cannot assume role " + x.role + " at " + url + ": "
       + (response.status == 0
@@ -162,7 +144,9 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
            : "HTTP " + std::to_string(response.status) + ' '
                + refusal.child_value("Code") + ' '
                + std::string{refusal.child_value("Message")}.substr(0, 300))
-      + "; check the token and the role's trust policy"};
+      + (response.failure == http_failure::untrusted
+           ? aws_ca_advice
+           : "; check the token and the role's trust policy")};
   auto key = xml.first_element_by_path(
     "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/"
     "Credentials");

@@ -1,13 +1,9 @@
 #include "covey/client/dynamodb/dynamodb_connection.hpp"
 
-#include "covey/client/common/report.hpp"
-#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/dynamodb/client/http_messages.hpp"
 
-#include <curl/curl.h>
 #include <nlohmann/json.hpp>
-#include <sys/socket.h>
 
 namespace covey::client {
 
@@ -35,35 +31,6 @@ bool is_streams_operation(std::string_view name) {
     name, {"DescribeStream", "GetRecords", "GetShardIterator", "ListStreams"});
 }
 
-size_t append_response(char* bytes, size_t, size_t count, void* body) {
-  auto& text = static_cast<std::string*>(body)->append(bytes, count);
-  return text.size() <= max_response_bytes ? count : 0;
-}
-
-/// curl's own limit averages the speed over five seconds, and so fires late.
-struct transfer_watch {
-  const std::function<bool()>& is_stopped;
-  std::chrono::milliseconds timeout;
-  retry_schedule silence{timeout};
-  curl_off_t bytes = 0;
-};
-
-int watch_transfer(void* state, curl_off_t, curl_off_t received, curl_off_t,
-                   curl_off_t sent) {
-  auto& x = *static_cast<transfer_watch*>(state);
-  if (std::exchange(x.bytes, received + sent) != received + sent)
-    x.silence = retry_schedule{x.timeout};
-  return x.is_stopped() || x.silence.time_left().count() < 0 ? 1 : 0;
-}
-
-/// Otherwise the kernel would go on sending a write that was given up, and it
-/// could arrive after later ones.
-int discard_unsent_on_close(void*, curl_socket_t socket, curlsocktype) {
-  linger at_once{1, 0};
-  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
-  return CURL_SOCKOPT_OK;
-}
-
 dynamodb_response api_error_of(long status, const std::string& body,
                                std::string_view operation) {
   auto json = nlohmann::json::parse(body, nullptr, false);
@@ -88,36 +55,20 @@ dynamodb_response api_error_of(long status, const std::string& body,
           type};
 }
 
-dynamodb_response transfer_error_of(CURLcode code, const char* details) {
-  if (code == CURLE_WRITE_ERROR)
-    return {call_result::refused, "the response is too long"};
-  if (code == CURLE_ABORTED_BY_CALLBACK)
-    return {call_result::lost, was_interrupted()
-                                 ? "interrupted"
-                                 : "no response within the timeout"};
-  if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
-    return {call_result::lost, "the response is not in DynamoDB's protocol"};
-  return {call_result::lost,
-          details[0] != '\0' ? details : curl_easy_strerror(code)};
-}
-
-uint64_t date_of_response(CURL* curl) {
-  curl_header* date = nullptr;
-  auto seconds
-    = curl_easy_header(curl, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK
-        ? curl_getdate(date->value, nullptr)
-        : -1;
-  return 1000
-         * (seconds > 0 ? static_cast<uint64_t>(seconds)
-                        : wall_clock_ms() / 1000);
-}
-
-CURL* new_curl_handle() {
-  static const auto initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  auto* result = initialized == CURLE_OK ? curl_easy_init() : nullptr;
-  if (result == nullptr)
-    throw std::runtime_error{"libcurl cannot be initialized"};
-  return result;
+dynamodb_response dynamodb_response_of(http_response x,
+                                       std::string_view operation) {
+  switch (x.failure) {
+    case http_failure::none:
+      if (x.status != 200)
+        return api_error_of(x.status, x.body, operation);
+      return {call_result::success, std::move(x.body)};
+    case http_failure::too_long:
+      return {call_result::refused, x.cause};
+    case http_failure::not_http:
+      return {call_result::lost, "the response is not in DynamoDB's protocol"};
+    default:
+      return {call_result::lost, x.cause};
+  }
 }
 
 } // namespace
@@ -150,8 +101,7 @@ tool_error error_of(const dynamodb_endpoint& from, std::string_view operation,
 
 dynamodb_connection::dynamodb_connection(dynamodb_endpoint to,
                                          std::function<bool()> is_stopped)
-  : to_(std::move(to)), is_stopped_(std::move(is_stopped)),
-    curl_(new_curl_handle(), curl_easy_cleanup) {}
+  : to_(std::move(to)), is_stopped_(std::move(is_stopped)) {}
 
 dynamodb_response dynamodb_connection::call(std::string_view operation,
                                             std::string_view body,
@@ -209,31 +159,6 @@ dynamodb_response dynamodb_connection::require(std::string_view operation,
   return result;
 }
 
-void dynamodb_connection::configure(const std::string& url) {
-  auto set = [curl = curl_.get()](CURLoption option, auto value) {
-    curl_easy_setopt(curl, option, value);
-  };
-  set(CURLOPT_URL, (url + '/').c_str());
-  set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_SOCKOPTFUNCTION, discard_unsent_on_close);
-  set(CURLOPT_BUFFERSIZE, 128L << 10);
-  if (!to_.is_aws)
-    set(CURLOPT_PROXY, "");
-  auto authority = to_.tls.ca_file.empty() ? environment_value("AWS_CA_BUNDLE")
-                                           : to_.tls.ca_file;
-  if (!authority.empty()) {
-    set(CURLOPT_CAINFO, authority.c_str());
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
-  if (to_.accepts_any_name)
-    set(CURLOPT_SSL_VERIFYHOST, 0L);
-  if (!to_.tls.certificate.empty()) {
-    set(CURLOPT_SSLCERT, to_.tls.certificate.c_str());
-    set(CURLOPT_SSLKEY, to_.tls.key.c_str());
-  }
-}
-
 dynamodb_response dynamodb_connection::send(std::string_view operation,
                                             std::string_view body,
                                             std::vector<std::string> headers) {
@@ -252,44 +177,24 @@ dynamodb_response dynamodb_connection::send(std::string_view operation,
                       .append(operation));
   if (operation == "BatchWriteItem" && !to_.is_aws)
     headers.emplace_back("X-Covey-Refuse-After-Pause: true");
-  if (!key.token.empty())
-    headers.push_back("x-amz-security-token: " + key.token);
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{nullptr,
-                                                          curl_slist_free_all};
-  for (const auto& line : headers)
-    list.reset(curl_slist_append(list.release(), line.c_str()));
-  configure(is_streams && !to_.streams_url.empty() ? to_.streams_url
-                                                   : to_.urls[current_url_]);
-  auto* curl = curl_.get();
-  auto set = [curl](CURLoption option, auto value) {
-    curl_easy_setopt(curl, option, value);
-  };
-  if (!key.id.empty()) {
-    set(CURLOPT_AWS_SIGV4, ("aws:amz:" + to_.region + ":dynamodb").c_str());
-    set(CURLOPT_USERNAME, key.id.c_str());
-    set(CURLOPT_PASSWORD, key.secret.c_str());
-  }
-  dynamodb_response result{call_result::success};
-  std::array<char, CURL_ERROR_SIZE> details{};
-  transfer_watch watch{is_stopped_, to_.timeout};
-  set(CURLOPT_HTTPHEADER, list.get());
-  set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-  set(CURLOPT_POSTFIELDS, body.data());
-  set(CURLOPT_ERRORBUFFER, details.data());
-  set(CURLOPT_WRITEFUNCTION, append_response);
-  set(CURLOPT_WRITEDATA, &result.text);
-  set(CURLOPT_XFERINFOFUNCTION, watch_transfer);
-  set(CURLOPT_XFERINFODATA, &watch);
-  set(CURLOPT_NOPROGRESS, 0L);
-  auto code = curl_easy_perform(curl);
-  long status = 0;
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  if (code != CURLE_OK)
-    result = transfer_error_of(code, details.data());
-  else if (status != 200)
-    result = api_error_of(status, result.text, operation);
-  result.date_ms = date_of_response(curl);
-  curl_easy_reset(curl);
+  const auto& url = is_streams && !to_.streams_url.empty()
+                      ? to_.streams_url
+                      : to_.urls[current_url_];
+  http_request request{"POST", url + '/', std::move(headers), body};
+  request.signature = {"dynamodb", to_.region, key.id, key.secret, key.token};
+  request.tls = to_.tls;
+  if (request.tls.ca_file.empty())
+    request.tls.ca_file = environment_value("AWS_CA_BUNDLE");
+  request.accepts_any_name = to_.accepts_any_name;
+  request.uses_proxy = to_.is_aws;
+  request.discards_unsent = true;
+  request.max_response_bytes = max_response_bytes;
+  request.silence_timeout = to_.timeout;
+  request.is_stopped = is_stopped_;
+  auto response = link_.send(request);
+  auto date_s = response.date_s != 0 ? response.date_s : wall_clock_ms() / 1000;
+  auto result = dynamodb_response_of(std::move(response), operation);
+  result.date_ms = 1000 * date_s;
   return result;
 }
 

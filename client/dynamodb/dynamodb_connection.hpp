@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/client/common/http_connection.hpp"
 #include "covey/client/common/tool_error.hpp"
 #include "covey/client/dynamodb/dynamodb_endpoint.hpp"
 
@@ -63,11 +64,10 @@ private:
   /// Makes one attempt at the current URL.
   dynamodb_response send(std::string_view operation, std::string_view body,
                          std::vector<std::string> headers);
-  void configure(const std::string& url);
 
   dynamodb_endpoint to_;
   std::function<bool()> is_stopped_;
-  std::unique_ptr<void, void (*)(void*)> curl_;
+  http_connection link_;
   size_t current_url_ = 0;
 };
 

@@ -1,10 +1,10 @@
 #include "covey/client/trigger/function_client.hpp"
 
-#include "covey/client/common/report.hpp"
-#include "covey/client/dynamodb/dynamodb_connection.hpp"
+#include "covey/client/common/tool_error.hpp"
+#include "covey/core/base/text.hpp"
 
+#include <algorithm>
 #include <cstring>
-#include <curl/curl.h>
 #include <filesystem>
 #include <fstream>
 
@@ -14,21 +14,6 @@ namespace {
 
 /// Lambda's limit for a response is 6 MB.
 constexpr size_t max_function_reply_bytes = 8 << 20;
-constexpr long function_connect_timeout_s = 10;
-
-size_t append_function_reply(char* bytes, size_t, size_t count, void* body) {
-  auto& text = static_cast<std::string*>(body)->append(bytes, count);
-  return text.size() <= max_function_reply_bytes ? count : 0;
-}
-
-int abort_stopped_post(void* is_stopped, curl_off_t, curl_off_t, curl_off_t,
-                       curl_off_t) {
-  return (*static_cast<const std::function<bool()>*>(is_stopped))() ? 1 : 0;
-}
-
-void free_header_list(void* list) {
-  curl_slist_free_all(static_cast<curl_slist*>(list));
-}
 
 bool is_header_name_character(unsigned char c) {
   return c > ' ' && c < 0x7f
@@ -90,46 +75,30 @@ std::vector<std::string> read_function_headers(const trigger_arguments& given) {
 function_client::function_client(const trigger_arguments& given,
                                  const std::vector<std::string>& headers,
                                  uint64_t term)
-  : headers_file_(given.headers_file), term_(term),
-    headers_(nullptr, free_header_list),
-    curl_(curl_easy_init(), curl_easy_cleanup) {
-  if (!curl_)
-    throw std::runtime_error{"libcurl cannot be initialized"};
+  : headers_file_(given.headers_file),
+    term_(term), request_{"POST", given.url} {
+  request_.tls.ca_file = given.url_ca_file;
+  request_.uses_proxy = false;
+  request_.max_response_bytes = max_function_reply_bytes;
+  request_.timeout = std::chrono::seconds{given.post_timeout_s};
   set_headers(headers);
-  auto set = [curl = curl_.get()](CURLoption option, auto value) {
-    curl_easy_setopt(curl, option, value);
-  };
-  set(CURLOPT_URL, given.url.c_str());
-  set(CURLOPT_USERAGENT, "covey-trigger");
-  set(CURLOPT_PROXY, "");
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT, function_connect_timeout_s);
-  set(CURLOPT_TIMEOUT, long{given.post_timeout_s});
-  set(CURLOPT_WRITEFUNCTION, append_function_reply);
-  set(CURLOPT_XFERINFOFUNCTION, abort_stopped_post);
-  set(CURLOPT_NOPROGRESS, 0L);
-  if (!given.url_ca_file.empty()) {
-    set(CURLOPT_CAINFO, given.url_ca_file.c_str());
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
 }
 
 void function_client::set_headers(const std::vector<std::string>& lines) {
-  constexpr std::string_view type = "Content-Type:";
+  request_.headers = lines;
+  auto add_default = [this, &lines](const std::string& name,
+                                    const char* value) {
+    auto has_name = [&name](const std::string& line) {
+      return core::lower(line.substr(0, line.find(':'))) == core::lower(name);
+    };
+    if (std::none_of(lines.begin(), lines.end(), has_name))
+      request_.headers.push_back(name + ": " + value);
+  };
+  add_default("Content-Type", "application/json");
+  add_default("User-Agent", "covey-trigger");
   // Some servers never answer "Expect: 100-continue".
-  auto* list = curl_slist_append(nullptr, "Expect:");
-  auto has_type = false;
-  for (const auto& line : lines) {
-    has_type
-      = has_type || curl_strnequal(line.c_str(), type.data(), type.size()) != 0;
-    list = curl_slist_append(list, line.c_str());
-  }
-  if (!has_type)
-    list = curl_slist_append(list, "Content-Type: application/json");
-  list = curl_slist_append(
-    list, ("X-Covey-Trigger-Term: " + std::to_string(term_)).c_str());
-  curl_easy_setopt(curl_.get(), CURLOPT_HTTPHEADER, list);
-  headers_.reset(list);
+  request_.headers.emplace_back("Expect:");
+  request_.headers.push_back("X-Covey-Trigger-Term: " + std::to_string(term_));
 }
 
 void function_client::renew_headers() {
@@ -150,35 +119,16 @@ core::dynamodb::function_response
 function_client::post(const std::string& event,
                       const std::function<bool()>& is_stopped) {
   renew_headers();
-  auto* curl = curl_.get();
-  core::dynamodb::function_response result;
-  std::array<char, CURL_ERROR_SIZE> details{};
-  curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
-                   static_cast<curl_off_t>(event.size()));
-  curl_easy_setopt(curl, CURLOPT_POSTFIELDS, event.data());
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &result.body);
-  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &is_stopped);
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, details.data());
-  auto code = curl_easy_perform(curl);
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
-  if (code == CURLE_OK) {
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &result.status);
-    curl_header* header = nullptr;
-    result.has_error_header = curl_easy_header(curl, "X-Amz-Function-Error", 0,
-                                               CURLH_HEADER, -1, &header)
-                              == CURLHE_OK;
-    return result;
-  }
-  if (code == CURLE_ABORTED_BY_CALLBACK)
+  auto request = request_;
+  request.body = event;
+  request.is_stopped = is_stopped;
+  auto x = link_.send(request);
+  if (x.failure == http_failure::stopped)
     return {0, false, false, "the trigger has cancelled the request"};
-  long sent_bytes = 0;
-  curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &sent_bytes);
-  // curl reconnects if the server has closed an idle connection.
-  result.was_sent = sent_bytes > 0 && code != CURLE_COULDNT_CONNECT;
-  result.body = code == CURLE_WRITE_ERROR ? "the response is too long"
-                : details[0] != '\0'      ? details.data()
-                                          : curl_easy_strerror(code);
-  return result;
+  if (x.failure != http_failure::none)
+    return {0, x.was_sent, false, x.cause};
+  return {x.status, x.was_sent, x.headers.count("x-amz-function-error") != 0,
+          std::move(x.body)};
 }
 
 } // namespace covey::client

@@ -2,11 +2,11 @@
 
 #pragma once
 
+#include "covey/client/common/http_connection.hpp"
 #include "covey/client/trigger/trigger_arguments.hpp"
 #include "covey/core/dynamodb/trigger/function_reply.hpp"
 
 #include <functional>
-#include <memory>
 
 namespace covey::client {
 
@@ -33,8 +33,9 @@ private:
 
   std::string headers_file_;
   uint64_t term_;
-  std::unique_ptr<void, void (*)(void*)> headers_;
-  std::unique_ptr<void, void (*)(void*)> curl_;
+  /// What all requests have in common.
+  http_request request_;
+  http_connection link_;
 };
 
 } // namespace covey::client
