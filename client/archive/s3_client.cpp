@@ -68,20 +68,6 @@ void add_digests(s3_request& x) {
 
 } // namespace
 
-std::string uri_escaped(std::string_view text, std::string_view kept) {
-  std::string result;
-  for (auto c : text) {
-    auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) != 0 || c == '-' || c == '.' || c == '_' || c == '~'
-        || kept.find(c) != std::string_view::npos)
-      result += c;
-    else
-      result
-        += {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
-  }
-  return result;
-}
-
 s3_client::s3_client(s3_options options)
   : options_(std::move(options)),
     credentials_(options_.credentials_file, options_.region) {

@@ -38,9 +38,6 @@ struct s3_response {
   }
 };
 
-/// Percent-encodes all but the unreserved characters and those in `kept`.
-std::string uri_escaped(std::string_view text, std::string_view kept = {});
-
 /// Thread-safe. It keeps connections open, and follows no redirects.
 class s3_client {
 public:

@@ -2,6 +2,7 @@
 
 #include "covey/client/archive/s3_client.hpp"
 #include "covey/client/archive/temporary_file.hpp"
+#include "covey/client/common/url.hpp"
 #include "covey/core/base/parsing.hpp"
 
 #include <cstring>
@@ -20,7 +21,7 @@ public:
     auto rest = std::string_view{location}.substr(std::strlen("s3://"));
     bucket_ = core::take_until(rest, '/');
     prefix_ = rest.empty() ? "" : std::string{rest} + '/';
-    bucket_path_ = options.is_virtual_host ? "" : '/' + uri_escaped(bucket_);
+    bucket_path_ = options.is_virtual_host ? "" : '/' + url_escaped(bucket_);
   }
 
   std::string read(const std::string& name, uint64_t offset,
@@ -46,8 +47,8 @@ public:
         {"GET",
          bucket_path_ + "/?"
            + (token.empty() ? ""
-                            : "continuation-token=" + uri_escaped(token) + '&')
-           + "delimiter=%2F&list-type=2&prefix=" + uri_escaped(prefix)});
+                            : "continuation-token=" + url_escaped(token) + '&')
+           + "delimiter=%2F&list-type=2&prefix=" + url_escaped(prefix)});
       // That code means that the endpoint has a path, and is reported below.
       if (response.code != "NoSuchKey")
         check(response, "list", folder);
@@ -141,7 +142,10 @@ private:
   }
 
   std::string target_of(const std::string& name) const {
-    return bucket_path_ + '/' + uri_escaped(prefix_ + name, "/");
+    auto key = url_escaped(prefix_ + name);
+    for (size_t at = 0; (at = key.find("%2F", at)) != std::string::npos;)
+      key.replace(at, std::strlen("%2F"), "/");
+    return bucket_path_ + '/' + key;
   }
 
   void check(const s3_response& x, const std::string& action,
@@ -185,8 +189,7 @@ std::unique_ptr<object_store> open_bucket(std::string location,
       || location.find("//", 4) != std::string::npos)
     throw tool_error{"the location must have the form s3://BUCKET/PREFIX",
                      tool_error::kind::usage};
-  if (chosen.endpoint.rfind("https://", 0) != 0
-      && chosen.endpoint.rfind("http://", 0) != 0)
+  if (!parse_http_url(chosen.endpoint))
     throw tool_error{"give the URL of the S3 service with --s3-endpoint or "
                      "AWS_ENDPOINT_URL_S3, "
                      "such as https://s3."

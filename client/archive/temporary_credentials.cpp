@@ -1,9 +1,12 @@
 #include "covey/client/archive/temporary_credentials.hpp"
 
-#include "covey/client/archive/s3_client.hpp"
+#include "covey/client/archive/aws_profile.hpp"
 #include "covey/client/backup/backup_time.hpp"
+#include "covey/client/common/http_connection.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/retries.hpp"
+#include "covey/client/common/tool_error.hpp"
+#include "covey/client/common/url.hpp"
 #include "covey/client/description/secret_files.hpp"
 
 #include <array>
@@ -129,9 +132,9 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
     url = "https://sts." + region + ".amazonaws.com"
           + (region.rfind("cn-", 0) == 0 ? ".cn" : "");
   auto form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn="
-              + uri_escaped(x.role) + "&RoleSessionName="
-              + uri_escaped(x.session.empty() ? "covey" : x.session)
-              + "&WebIdentityToken=" + uri_escaped(*token);
+              + url_escaped(x.role) + "&RoleSessionName="
+              + url_escaped(x.session.empty() ? "covey" : x.session)
+              + "&WebIdentityToken=" + url_escaped(*token);
   auto response = post_to_sts(url, form);
   pugi::xml_document xml;
   xml.load_buffer(response.body.data(), response.body.size());

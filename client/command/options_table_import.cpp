@@ -1,6 +1,7 @@
 // The options of the commands that use the DynamoDB API.
 
 #include "covey/client/command/option_groups.hpp"
+#include "covey/client/common/url.hpp"
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
 
@@ -14,17 +15,12 @@ namespace {
 /// Returns the URL in lower case, without a path.
 std::string checked_url(const std::string& option, const std::string& given) {
   auto url = core::lower(given);
-  if (!url.empty() && url.back() == '/')
-    url.pop_back();
-  auto has_scheme
-    = url.rfind("https://", 0) == 0 || url.rfind("http://", 0) == 0;
-  auto host = has_scheme ? url.substr(url.find('/') + 2) : "";
-  if (!host.empty() && (host.back() == ']' || host.find(':') == host.npos))
-    host += ":80";
-  if (!parse_node_address(host) || host.find_first_of("/?#@ \r\n") != host.npos)
+  if (!parse_http_url(url).value_or(http_url{}).is_origin)
     throw CLI::ValidationError(
       option, "expected a URL without a path, such as "
               "http://127.0.0.1:8000 for a node's dynamodb.port");
+  if (url.back() == '/')
+    url.pop_back();
   return url;
 }
 

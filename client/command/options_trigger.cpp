@@ -2,6 +2,7 @@
 
 #include "covey/client/backup/backup_time.hpp"
 #include "covey/client/command/option_groups.hpp"
+#include "covey/client/common/url.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/base/text.hpp"
 
@@ -39,12 +40,7 @@ auto trigger_name_check(size_t max_length) {
 }
 
 std::string check_function_url(const std::string& given) {
-  auto url = core::lower(given);
-  auto has_scheme
-    = url.rfind("http://", 0) == 0 || url.rfind("https://", 0) == 0;
-  auto host = url.find('/') + 2;
-  return has_scheme && url.find_first_not_of("/?#", host) == host
-             && url.find_first_of(" \t\r\n") == std::string::npos
+  return parse_http_url(given)
            ? ""
            : "expected a URL such as http://127.0.0.1:8080/orders";
 }

@@ -1,5 +1,6 @@
 #include "covey/client/migration/redis_connection.hpp"
 
+#include "covey/client/common/url.hpp"
 #include "covey/core/base/text.hpp"
 
 namespace covey::client {
@@ -10,22 +11,6 @@ constexpr size_t max_reply_line = 64 << 10;
 constexpr int64_t max_reply_string = 128 << 20;
 constexpr int64_t max_reply_items = 4 << 20;
 constexpr int max_reply_depth = 16;
-
-/// A percent sign without two hexadecimal digits stands for itself.
-std::string percent_decoded(std::string_view text) {
-  std::string result;
-  for (size_t i = 0; i < text.size(); ++i) {
-    auto digits = text.substr(i + 1, 2);
-    const auto* end = digits.data() + digits.size();
-    uint8_t byte = 0;
-    auto is_escape
-      = text[i] == '%' && digits.size() == 2
-        && std::from_chars(digits.data(), end, byte, 16).ptr == end;
-    result += is_escape ? static_cast<char>(byte) : text[i];
-    i += is_escape ? 2 : 0;
-  }
-  return result;
-}
 
 } // namespace
 
@@ -45,10 +30,10 @@ std::optional<redis_endpoint> parse_redis_url(std::string_view url,
   if (auto at = url.rfind('@'); at != std::string_view::npos) {
     auto login = url.substr(0, at);
     if (auto colon = login.find(':'); colon != std::string_view::npos) {
-      result.login.user = percent_decoded(login.substr(0, colon));
+      result.login.user = url_unescaped(login.substr(0, colon));
       login.remove_prefix(colon + 1);
     }
-    result.login.password = percent_decoded(login);
+    result.login.password = url_unescaped(login);
     url.remove_prefix(at + 1);
   }
   std::string host{url.substr(0, url.find_first_of("/?"))};
