@@ -229,6 +229,7 @@ covey_suites(actors actors covey_actors covey_memory_engine covey_test_actor_mai
 covey_suites(network network covey_network covey_test_actor_main)
 covey_suites(client client covey_command covey_test_actor_main)
 covey_suites(bench bench covey_load covey_test_plain_main)
+target_sources(bench_test PRIVATE ${PROJECT_SOURCE_DIR}/bench/peer_load/http_messages.cpp)
 covey_suites(runtime runtime covey_runtime covey_client covey_memory_engine covey_test_plain_main)
 
 # __FILE__ may be relative, with ccache for one.

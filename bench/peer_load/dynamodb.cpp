@@ -1,6 +1,6 @@
+#include "covey/bench/peer_load/http_messages.hpp"
 #include "covey/bench/peer_load/protocol.hpp"
 #include "covey/core/base/base64.hpp"
-#include "covey/core/dynamodb/client/http_messages.hpp"
 
 #include <ctime>
 #include <random>
@@ -45,7 +45,7 @@ public:
 
   size_t read(std::string_view in, std::string&,
               const answered& done) override {
-    auto response = core::dynamodb::first_response(in);
+    auto response = first_response(in);
     if (!response)
       return 0;
     if (response->status == 0 || !is_waiting_)
@@ -56,7 +56,7 @@ public:
   }
 
 private:
-  std::string_view error_of(const core::dynamodb::client_response& x) const {
+  std::string_view error_of(const client_response& x) const {
     if (x.status != 200)
       return x.body.empty() ? "refused" : x.body;
     if (is_put_)
@@ -81,7 +81,7 @@ private:
     return count;
   }
 
-  core::dynamodb::request_signer signer_;
+  request_signer signer_;
   size_t query_items_;
   size_t encoded_value_size_;
   std::mt19937_64 random_{uint64_t{std::random_device{}()} << 32

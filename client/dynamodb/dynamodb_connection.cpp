@@ -1,7 +1,7 @@
 #include "covey/client/dynamodb/dynamodb_connection.hpp"
 
 #include "covey/client/common/wall_clock.hpp"
-#include "covey/core/dynamodb/client/http_messages.hpp"
+#include "covey/core/base/uuid.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -107,7 +107,7 @@ dynamodb_response dynamodb_connection::call(std::string_view operation,
                                             std::string_view body,
                                             retry_schedule& retries,
                                             bool is_confirmed) {
-  auto invocation = core::dynamodb::uuid_of({random_bits(), random_bits()});
+  auto invocation = core::to_string(core::uuid{random_bits(), random_bits()});
   retry_schedule next_report{retry_report_interval};
   auto has_renewed_key = false;
   current_url_ = *to_.first_url;

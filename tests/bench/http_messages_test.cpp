@@ -1,14 +1,14 @@
 // A client's side of DynamoDB's HTTP.
 
-#define CAF_SUITE dynamodb.http_messages
+#define CAF_SUITE bench.http_messages
 
-#include "covey/core/dynamodb/client/http_messages.hpp"
+#include "covey/bench/peer_load/http_messages.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 namespace http_messages_test {
 
-using namespace covey::core::dynamodb;
+using namespace covey::bench;
 
 CAF_TEST(a response is complete only with its last byte) {
   std::string text = "HTTP/1.1 400 Bad Request\r\ncontent-LENGTH:  2 \r\n"

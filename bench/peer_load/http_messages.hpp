@@ -7,7 +7,7 @@
 
 #include <optional>
 
-namespace covey::core::dynamodb {
+namespace covey::bench {
 
 struct client_request {
   /// Such as "PutItem".
@@ -18,15 +18,12 @@ struct client_request {
   uint32_t attempt = 1;
 };
 
-/// The text of the header amz-sdk-invocation-id.
-std::string uuid_of(std::array<uint64_t, 2> bits);
-
 /// Writes requests with Signature Version 4.
 class request_signer {
 public:
   /// `host` is the value of the Host header. Without the ID of a key, requests
   /// are not signed.
-  request_signer(std::string host, access_key key)
+  request_signer(std::string host, core::access_key key)
     : host_(std::move(host)), key_(std::move(key)) {}
 
   /// Appends the whole request to `out`.
@@ -36,12 +33,12 @@ private:
   void set_time(int64_t unix_s);
 
   std::string host_;
-  access_key key_;
+  core::access_key key_;
   /// The second that the next three members were derived from.
   std::optional<int64_t> unix_s_;
   std::string time_;
   std::string scope_;
-  sha256_digest signing_key_{};
+  core::sha256_digest signing_key_{};
   /// Keeps its capacity between requests.
   std::string text_;
 };
@@ -58,4 +55,4 @@ struct client_response {
 /// The response at the front of `bytes`, or nothing if it is not complete yet.
 std::optional<client_response> first_response(std::string_view bytes);
 
-} // namespace covey::core::dynamodb
+} // namespace covey::bench

@@ -1,10 +1,14 @@
-#include "covey/core/dynamodb/client/http_messages.hpp"
+#include "covey/bench/peer_load/http_messages.hpp"
 
 #include "covey/core/base/text.hpp"
+#include "covey/core/base/uuid.hpp"
 #include "covey/core/dynamodb/api/canonical_request.hpp"
 #include "covey/core/dynamodb/api/signing_time.hpp"
 
-namespace covey::core::dynamodb {
+namespace covey::bench {
+
+using namespace core;
+using namespace core::dynamodb;
 
 namespace {
 
@@ -28,17 +32,6 @@ std::optional<int64_t> content_length(std::string_view head) {
 
 } // namespace
 
-std::string uuid_of(std::array<uint64_t, 2> bits) {
-  std::string result = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-  size_t digit = 0;
-  for (auto& c : result)
-    if (c == 'x') {
-      c = "0123456789abcdef"[(bits[digit / 16] >> (digit % 16 * 4)) % 16];
-      ++digit;
-    }
-  return result;
-}
-
 void request_signer::set_time(int64_t unix_s) {
   unix_s_ = unix_s;
   time_ = format_signing_time(unix_s);
@@ -54,7 +47,8 @@ void request_signer::write(const client_request& request, int64_t unix_s,
                            std::string& out) {
   if (unix_s != unix_s_)
     set_time(unix_s);
-  auto invocation = uuid_of(request.invocation);
+  auto invocation
+    = to_string(uuid{request.invocation[0], request.invocation[1]});
   auto attempt = "attempt=" + std::to_string(request.attempt);
   auto target = std::string{"DynamoDB_20120810."}.append(request.operation);
   auto length = std::to_string(request.body.size());
@@ -111,4 +105,4 @@ std::optional<client_response> first_response(std::string_view bytes) {
                          bytes.substr(begin, size - begin), size};
 }
 
-} // namespace covey::core::dynamodb
+} // namespace covey::bench
