@@ -1,9 +1,9 @@
 #include "covey/client/archive/keyspace_copy.hpp"
 
 #include "covey/client/archive/patch_reader.hpp"
-#include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 

@@ -1,7 +1,7 @@
 #include "covey/client/archive/live_tables.hpp"
 
 #include "covey/client/archive/keyspace_copy.hpp"
-#include "covey/client/archive/progress_line.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/dynamodb/api/backups/restored_table.hpp"
 #include "covey/core/dynamodb/gateway/table_changes.hpp"

@@ -1,9 +1,9 @@
 #include "covey/client/archive/point_loader.hpp"
 
 #include "covey/client/archive/point_chain.hpp"
-#include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/common/in_parallel.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/retries.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 

@@ -2,12 +2,12 @@
 
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/backup_choice.hpp"
-#include "covey/client/archive/progress_line.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/restore_note.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/saved_description.hpp"

@@ -1,10 +1,10 @@
 #include "covey/client/dynamodb/table_export.hpp"
 
 #include "covey/client/archive/chosen_table.hpp"
-#include "covey/client/archive/progress_line.hpp"
 #include "covey/client/backup/backup_time.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/dynamodb/export_writer.hpp"
 #include "covey/client/dynamodb/table_scan.hpp"
