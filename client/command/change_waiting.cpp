@@ -1,6 +1,7 @@
 #include "covey/client/command/change_waiting.hpp"
 
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
 
@@ -12,6 +13,7 @@
 #include <string_view>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 
 namespace covey::client {
 
@@ -22,8 +24,6 @@ using steady = std::chrono::steady_clock;
 using phase = change_progress::phase;
 
 constexpr auto change_poll = std::chrono::milliseconds(250);
-/// Between two lines where nobody watches.
-constexpr uint64_t line_ms = 30'000;
 /// Questions that may fail one after the other: the change goes on meanwhile.
 constexpr int max_change_failures = 60;
 constexpr int max_rows = 20;
@@ -48,30 +48,6 @@ extern "C" void leave_it_alone(int) {
     ::_exit(exits::unavailable);
   ::_exit(exits::unavailable);
 }
-
-/// Shows the progress: on a terminal in one line that is written anew.
-class progress_line {
-public:
-  void show(const std::string& text, phase now, uint64_t now_ms) {
-    if (interactive_)
-      std::fprintf(stderr, "\r\033[K%s", text.c_str());
-    else if (now != last_ || now_ms >= last_ms_ + line_ms)
-      std::fprintf(stderr, "%s\n", text.c_str());
-    else
-      return;
-    last_ = now;
-    last_ms_ = now_ms;
-  }
-  void clear() const {
-    if (interactive_)
-      std::fputs("\r\033[K", stderr);
-  }
-
-private:
-  bool interactive_ = ::isatty(STDERR_FILENO) != 0;
-  phase last_ = phase::finished;
-  uint64_t last_ms_ = 0;
-};
 
 } // namespace
 
@@ -119,6 +95,7 @@ int wait_for_change(const options& opts, client& kv, change_progress what,
   std::signal(SIGTERM, leave_it_alone);
   auto began = steady::now();
   progress_line line;
+  auto has_shown = false;
   auto at = phase::unknown;
   for (int failures = 0; at != phase::finished && at != phase::given_up;) {
     auto s = kv.status(opts.request);
@@ -136,9 +113,12 @@ int wait_for_change(const options& opts, client& kv, change_progress what,
     }
     if (code == errc::none) {
       failures = 0;
-      at = what.update(s, now_ms + 1);
-      if (at != phase::finished && at != phase::given_up)
-        line.show(what.text(), at, now_ms);
+      auto before = std::exchange(at, what.update(s, now_ms + 1));
+      if (at != phase::finished && at != phase::given_up
+          && (at != before || !has_shown || line.is_due())) {
+        line.show(what.text());
+        has_shown = true;
+      }
     }
     std::this_thread::sleep_for(change_poll);
   }

@@ -4,11 +4,11 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/progress_line.hpp"
 
 #include <chrono>
 #include <cstdio>
 #include <thread>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -19,8 +19,6 @@ using compaction_clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds compaction_poll{500};
 /// For a node that does not respond, or reports an obstacle.
 constexpr std::chrono::seconds compaction_patience{15};
-/// Without a terminal, progress is printed at this interval.
-constexpr std::chrono::seconds compaction_report_period{10};
 
 /// Follows the erasure of one member.
 struct compacting_member {
@@ -217,25 +215,20 @@ int run_compact(const options& opts, client& kv) {
                  for_terminal(opts.key).c_str());
     return exits::usage;
   }
-  auto is_interactive = ::isatty(STDERR_FILENO) != 0;
-  auto next_report = compaction_clock::now() + compaction_report_period;
+  progress_line progress;
   for (;;) {
-    if (auto refusal = poll_compactions(opts, all))
+    if (auto refusal = poll_compactions(opts, all)) {
+      progress.clear();
       return report(opts.command, *refusal);
+    }
     if (std::all_of(all.begin(), all.end(),
                     std::mem_fn(&compacting_member::has_ended)))
       break;
-    if (is_interactive) {
-      std::fprintf(stderr, "\r\033[K%s", compaction_progress(all).c_str());
-    } else if (compaction_clock::now() >= next_report) {
-      next_report += compaction_report_period;
-      std::fprintf(stderr, "covey: compact: %s\n",
-                   compaction_progress(all).c_str());
-    }
+    if (progress.is_due())
+      progress.show(compaction_progress(all));
     std::this_thread::sleep_for(compaction_poll);
   }
-  if (is_interactive)
-    std::fputs("\r\033[K", stderr);
+  progress.clear();
   return report_compactions(opts, cluster, all);
 }
 

@@ -7,6 +7,7 @@
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
@@ -16,7 +17,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <thread>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -200,17 +200,17 @@ bool conversion::scan(const wire::KeyspaceStatus& keyspace,
   how.keyspace = keyspace.name();
   how.level = {core::consistency_level::all, 0};
   record_scan pages{kv_, {how, slot_rule_of(keyspace)}, was_interrupted};
-  auto is_terminal = ::isatty(STDERR_FILENO) == 1;
+  progress_line progress;
   auto goes_on = true;
   for (std::vector<backup_row> rows;
        goes_on && !was_interrupted() && pages.next(rows);) {
     goes_on = std::all_of(rows.begin(), rows.end(), consume);
-    if (is_terminal)
-      std::fprintf(stderr, "\r\033[K%u%%",
-                   100 * pages.slot() / core::slot_count);
+    if (progress.is_due())
+      progress.show("reading " + how.keyspace + ": "
+                    + std::to_string(100 * pages.slot() / core::slot_count)
+                    + '%');
   }
-  if (is_terminal)
-    std::fputs("\r\033[K", stderr);
+  progress.clear();
   if (was_interrupted())
     return stop("interrupted", exits::unavailable);
   return pages.error().ok()

@@ -2,15 +2,14 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/import/rdb_export.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/scanner.hpp"
 
-#include <chrono>
 #include <cstdio>
 #include <cstring>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -27,11 +26,8 @@ public:
   int run();
 
 private:
-  using clock = std::chrono::steady_clock;
-
   bool print(const scan_page& page);
-  void show_progress();
-  int output_failed() const;
+  int output_failed();
 
   static scan_options selected_keys(const options& opts) {
     scan_options result;
@@ -48,7 +44,7 @@ private:
   uint64_t limit_;
   uint64_t keys_ = 0;
   uint64_t lines_ = 0;
-  clock::time_point next_second_ = clock::now() + std::chrono::seconds{1};
+  progress_line progress_;
 };
 
 bool export_run::print(const scan_page& page) {
@@ -68,18 +64,8 @@ bool export_run::print(const scan_page& page) {
   return covey::client::print(lines);
 }
 
-void export_run::show_progress() {
-  auto now = clock::now();
-  if (now < next_second_ || ::isatty(STDERR_FILENO) != 1)
-    return;
-  next_second_ = now + std::chrono::seconds{1};
-  std::fprintf(stderr, "\r\033[K%llu keys, %.0f%%",
-               static_cast<unsigned long long>(keys_),
-               100.0 * pages_.cursor().slot / core::slot_count);
-  std::fflush(stderr);
-}
-
-int export_run::output_failed() const {
+int export_run::output_failed() {
+  progress_.clear();
   std::fprintf(stderr,
                "covey: export: cannot write to stdout: %s. The export is "
                "incomplete: check the output file or pipe, then retry.\n",
@@ -91,6 +77,7 @@ int export_run::run() {
   scan_page page;
   while (keys_ < limit_ && pages_.next(page)) {
     if (!page.ok()) {
+      progress_.clear();
       return report("export", {page.code,
                                page.text + " (incomplete: stopped in slot "
                                  + std::to_string(page.next.slot) + " after "
@@ -99,12 +86,14 @@ int export_run::run() {
     }
     if (!print(page))
       return output_failed();
-    show_progress();
+    if (progress_.is_due())
+      progress_.show(
+        std::to_string(keys_) + " keys, "
+        + std::to_string(100 * pages_.cursor().slot / core::slot_count) + '%');
   }
-  if (::isatty(STDERR_FILENO) == 1)
-    std::fprintf(stderr, "\r\033[K%llu keys, %llu values\n",
-                 static_cast<unsigned long long>(keys_),
-                 static_cast<unsigned long long>(lines_));
+  if (is_stderr_terminal())
+    print_above_progress(std::to_string(keys_) + " keys, "
+                         + std::to_string(lines_) + " values");
   return exits::done;
 }
 

@@ -4,6 +4,7 @@
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/keyspace_status.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/import/field_expiry_check.hpp"
 #include "covey/client/import/import_files.hpp"
@@ -84,7 +85,6 @@ private:
   void flush_output();
   void supervise();
   void show_progress(const import_counts& counts);
-  void clear_progress();
   void warn_of_default_ttl();
   void summarize();
   void print_json(const import_counts& counts) const;
@@ -113,8 +113,7 @@ private:
   std::string rejected_why_;
   /// Why the import ended early, if it did.
   std::string broken_;
-  bool terminal_ = false;
-  bool progress_shown_ = false;
+  progress_line progress_;
   clock::time_point start_ = clock::now();
   clock::time_point next_second_ = start_ + std::chrono::seconds{1};
 };
@@ -269,10 +268,8 @@ void import_run::check_written(bool ok, const std::string& path) {
 void import_run::flush_output() {
   check_written(keep_refused(), opts_.rejects);
   check_written(!files_.log.is_open() || files_.log.flush(), opts_.ack_log);
-  for (auto& line : importer_.take_news()) {
-    clear_progress();
-    std::fprintf(stderr, "%s\n", line.c_str());
-  }
+  for (const auto& line : importer_.take_news())
+    print_above_progress(line);
 }
 
 void import_run::supervise() {
@@ -282,28 +279,19 @@ void import_run::supervise() {
     return;
   next_second_ = now + std::chrono::seconds{1};
   flush_output();
-  if (terminal_)
+  if (progress_.is_due())
     show_progress(importer_.counts());
 }
 
 void import_run::show_progress(const import_counts& counts) {
   auto done = counts.acknowledged + counts.failures();
-  std::fprintf(stderr, "\r\033[K%llu records, %.0f/s, %llu failed",
-               static_cast<unsigned long long>(done),
-               static_cast<double>(done) / seconds(),
-               static_cast<unsigned long long>(counts.failures()) + rejected_);
+  auto rate = static_cast<uint64_t>(static_cast<double>(done) / seconds());
+  auto line = std::to_string(done) + " records, " + std::to_string(rate)
+              + "/s, " + std::to_string(counts.failures() + rejected_)
+              + " failed";
   if (files_.input_bytes > 0)
-    std::fprintf(stderr, ", %.0f%%",
-                 100.0 * static_cast<double>(bytes_read_)
-                   / static_cast<double>(files_.input_bytes));
-  std::fflush(stderr);
-  progress_shown_ = true;
-}
-
-void import_run::clear_progress() {
-  if (progress_shown_)
-    std::fputs("\r\033[K", stderr);
-  progress_shown_ = false;
+    line += ", " + std::to_string(100 * bytes_read_ / files_.input_bytes) + '%';
+  progress_.show(line);
 }
 
 int import_run::code(const import_counts& counts) const {
@@ -401,7 +389,6 @@ void import_run::summarize() {
 int import_run::run() {
   if (!open())
     return exits::usage;
-  terminal_ = ::isatty(STDERR_FILENO) == 1;
   catch_interrupt();
   rdb_source source{files_.input};
   if (source.is_rdb() || source.is_append_only())
@@ -416,7 +403,7 @@ int import_run::run() {
   read_all(source.head());
   for (auto is_done = false; !is_done; supervise())
     is_done = importer_.wait_until_below(1);
-  clear_progress();
+  progress_.clear();
   flush_output();
   warn_of_default_ttl();
   summarize();

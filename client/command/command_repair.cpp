@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 
 #include <chrono>
@@ -10,7 +11,6 @@
 #include <random>
 #include <set>
 #include <thread>
-#include <unistd.h>
 
 namespace covey::client {
 
@@ -25,15 +25,11 @@ uint64_t draw_run() {
   return uint64_t{entropy()} << 32 | entropy() | 1;
 }
 
-void show_progress(const wire::RepairReply& r) {
-  std::fprintf(stderr,
-               "\r%llu of %llu slots compared, %llu records sent, "
-               "%llu fetched, %llu kB ",
-               static_cast<unsigned long long>(r.compared()),
-               static_cast<unsigned long long>(r.slots()),
-               static_cast<unsigned long long>(r.sent()),
-               static_cast<unsigned long long>(r.fetched()),
-               static_cast<unsigned long long>(r.bytes() / 1024));
+std::string repair_progress(const wire::RepairReply& r) {
+  return std::to_string(r.compared()) + " of " + std::to_string(r.slots())
+         + " slots compared, " + std::to_string(r.sent()) + " records sent, "
+         + std::to_string(r.fetched()) + " fetched, "
+         + std::to_string(r.bytes() / 1024) + " kB";
 }
 
 std::string last_line(const wire::RepairReply& r) {
@@ -97,27 +93,28 @@ int run_repair(const options& opts, client& kv) {
   request.set_run(draw_run());
   request.set_first_slot(opts.first_slot);
   request.set_last_slot(opts.last_slot);
-  auto interactive = ::isatty(STDERR_FILENO) != 0;
+  progress_line progress;
   wire::RepairReply r;
   auto begun = false;
   for (int failures = 0;;) {
     r = kv.repair(request, opts.request);
     auto code = static_cast<errc>(r.code());
     // The first answer says whether there is a repair at all.
-    if (code != errc::none && (!begun || ++failures == max_repair_failures))
+    if (code != errc::none && (!begun || ++failures == max_repair_failures)) {
+      progress.clear();
       return report("repair", {code, r.text(), false, false});
+    }
     if (code == errc::none) {
       begun = true;
       failures = 0;
-      if (interactive)
-        show_progress(r);
+      if (progress.is_due())
+        progress.show(repair_progress(r));
       if (r.done())
         break;
     }
     std::this_thread::sleep_for(repair_poll);
   }
-  if (interactive)
-    std::fputs("\r\033[K", stderr);
+  progress.clear();
   note_skipped_keyspaces(kv.status(opts.request));
   print(opts.json ? json_line(r) : last_line(r));
   return r.left() == 0 && r.skipped().empty() ? exits::done

@@ -4,6 +4,7 @@
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/keyspace_status.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 
@@ -15,7 +16,6 @@ namespace covey::client {
 namespace {
 
 constexpr auto split_poll_period = std::chrono::milliseconds{100};
-constexpr auto split_progress_period = std::chrono::seconds{2};
 /// For a cluster that does not answer, or only from an earlier epoch.
 constexpr auto split_status_patience = std::chrono::seconds{30};
 
@@ -100,7 +100,7 @@ int wait_for_split_or_merge(const options& opts, client& kv,
                    + name + "' stops it";
   auto silence = "no node reports the " + what + "'s progress" + continues;
   auto heard = std::chrono::steady_clock::now();
-  auto shown = heard;
+  progress_line progress;
   catch_interrupt();
   for (; !was_interrupted(); std::this_thread::sleep_for(split_poll_period)) {
     auto status = kv.describe(opts.request);
@@ -110,10 +110,15 @@ int wait_for_split_or_merge(const options& opts, client& kv,
              < std::pair{begun.epoch_generation(), begun.epoch_number()}) {
       if (now < heard + split_status_patience)
         continue;
+      progress.clear();
       return report_split_problem(silence, exits::unavailable);
     }
     heard = now;
     const auto* keyspace = find_keyspace(status, name);
+    // The next lines print the result once the change has ended.
+    if (keyspace == nullptr
+        || !(is_merge ? keyspace->has_merge() : keyspace->has_split()))
+      progress.clear();
     if (keyspace == nullptr)
       return report_split_problem("keyspace " + name + " has been removed",
                                   exits::rejected);
@@ -125,13 +130,10 @@ int wait_for_split_or_merge(const options& opts, client& kv,
         opts, status, is_merge ? opts.change.merge() : begun.split_source());
     if (code)
       return *code;
-    if (now >= shown + split_progress_period) {
-      shown = now;
-      std::fprintf(
-        stderr, "%s\n",
-        survey_partitions(opts, status).split_progress(name).c_str());
-    }
+    if (progress.is_due())
+      progress.show(survey_partitions(opts, status).split_progress(name));
   }
+  progress.clear();
   return report_split_problem("interrupted" + continues, exits::unavailable);
 }
 

@@ -63,8 +63,8 @@ void copy_context::say(const std::string& text) const {
 void copy_context::show_progress(const std::function<std::string()>& text) {
   if (was_interrupted())
     throw tool_error{"interrupted"};
-  if (report.is_progress_due())
-    report.show_progress(text());
+  if (report.progress.is_due())
+    report.progress.show(text());
 }
 
 } // namespace covey::client

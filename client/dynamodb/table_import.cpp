@@ -153,8 +153,8 @@ std::string table_import::import_file(const export_file& file) {
       take(file, record, line);
   };
   consumer.wants_more = [this, &unsupported] {
-    if (report_.is_progress_due())
-      report_.show_progress(with_count(imported_, "item") + " imported, "
+    if (report_.progress.is_due())
+      report_.progress.show(with_count(imported_, "item") + " imported, "
                             + with_count(files_read_, "file") + " read");
     return report_.ok() && unsupported.empty();
   };

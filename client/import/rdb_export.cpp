@@ -3,6 +3,7 @@
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/record_scan.hpp"
 #include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
@@ -15,6 +16,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <mutex>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <thread>
@@ -175,21 +177,22 @@ void rdb_export::read_ranges() {
   std::optional<partition_snapshots> snapshots;
   if (is_linearizable(keyspace_))
     snapshots.emplace(kv_, how_, keyspace_);
-  auto is_terminal = ::isatty(STDERR_FILENO) == 1;
+  progress_line progress;
+  std::mutex progress_mutex;
   std::atomic<size_t> next{0};
   std::vector<std::thread> threads(workers);
   for (auto& thread : threads)
     thread = std::thread{[&] {
       for (auto i = next++; i < missing.size() && !is_stopped(); i = next++) {
         write_range(missing[i], snapshots ? &*snapshots : nullptr);
-        if (is_terminal)
-          std::fprintf(stderr, "\r\033[K%u%%", 100 * ++ranges_done_ / ranges_);
+        auto percent = 100 * ++ranges_done_ / ranges_;
+        if (std::lock_guard<std::mutex> guard{progress_mutex};
+            progress.is_due())
+          progress.show("exported " + std::to_string(percent) + '%');
       }
     }};
   for (auto& thread : threads)
     thread.join();
-  if (is_terminal)
-    std::fputs("\r\033[K", stderr);
 }
 
 void rdb_export::join_ranges() {

@@ -80,14 +80,14 @@ std::string_view file_import::next_bytes(rdb_source& source) {
   auto bytes = source.next([this] {
     if (loader_)
       loader_->supervise();
-    if (!report_.is_progress_due())
+    if (!report_.progress.is_due())
       return;
     auto line = loader_ ? std::to_string(loader_->imported()) + " keys imported"
                         : "checking the file";
     line += ", " + std::to_string(bytes_read_ >> 20) + " MB read";
     if (total_bytes_ > 0)
       line += ", " + std::to_string(bytes_read_ * 100 / total_bytes_) + '%';
-    report_.show_progress(line);
+    report_.progress.show(line);
   });
   bytes_read_ += bytes.size();
   if (source.error() != 0)

@@ -2,16 +2,10 @@
 
 #include "covey/client/common/interrupt.hpp"
 
-#include <cstdio>
-#include <unistd.h>
-
 namespace covey::client {
 
-import_report::import_report() : is_terminal_(::isatty(STDERR_FILENO) == 1) {}
-
 void import_report::say(const std::string& line) const {
-  std::fprintf(stderr, "%s%s\n", is_terminal_ ? "\r\033[K" : "",
-               for_terminal(line).c_str());
+  print_above_progress(for_terminal(line));
 }
 
 void import_report::lose(const std::string& line) {
@@ -21,18 +15,6 @@ void import_report::lose(const std::string& line) {
     named_.clear();
   if (named_.insert(line).second)
     say(line);
-}
-
-bool import_report::is_progress_due() {
-  auto now = clock::now();
-  if (now - last_progress_ < std::chrono::seconds{is_terminal_ ? 1 : 10})
-    return false;
-  last_progress_ = now;
-  return true;
-}
-
-void import_report::show_progress(const std::string& line) const {
-  std::fprintf(stderr, is_terminal_ ? "\r\033[K%s" : "%s\n", line.c_str());
 }
 
 void import_report::stop(std::string why, int code) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 
 #include <chrono>
@@ -16,15 +17,10 @@ inline std::string with_count(uint64_t count, const std::string& noun) {
 
 class import_report {
 public:
-  import_report();
-
   /// A line on stderr.
   void say(const std::string& line) const;
   /// Names data that covey does not get. A repeated line is only counted.
   void lose(const std::string& line);
-  /// True every second on a terminal, and otherwise every 10 seconds.
-  bool is_progress_due();
-  void show_progress(const std::string& line) const;
   /// Only the first reason is kept.
   void stop(std::string why, int code = exits::unavailable);
   /// False after `stop` or an interrupt.
@@ -42,16 +38,15 @@ public:
 
   /// Includes those of earlier runs of the same import.
   uint64_t losses = 0;
+  progress_line progress;
 
 private:
   using clock = std::chrono::steady_clock;
 
-  bool is_terminal_;
   std::string error_;
   int code_ = exits::done;
   std::unordered_set<std::string> named_;
   clock::time_point start_ = clock::now();
-  clock::time_point last_progress_ = start_;
 };
 
 } // namespace covey::client

@@ -71,8 +71,8 @@ void live_import::await_silence() {
     else if (!link.status().is_replica || !silent_from
              || link.status().offset > silent_from)
       return;
-    if (report_.is_progress_due())
-      report_.show_progress(
+    if (report_.progress.is_due())
+      report_.progress.show(
         is_written ? "waiting for the writes to the source to stop"
                    : "waiting for a heartbeat of the source's primary");
   }
@@ -107,8 +107,8 @@ void live_import::follow() {
                 "repeat the command with --finish instead of --follow.");
   while (report_.ok()) {
     source_.step();
-    if (report_.is_progress_due())
-      report_.show_progress(std::to_string(target_.replayed)
+    if (report_.progress.is_due())
+      report_.progress.show(std::to_string(target_.replayed)
                             + " writes replayed, lag " + source_.lag());
   }
 }

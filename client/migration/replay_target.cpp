@@ -445,8 +445,8 @@ void replay_target::remove_keys(keyspace& from, const std::string& slots,
     removed += deletion.size() - 1;
     if (deletion.size() > 1)
       require_commit(from, std::move(deletion));
-    if (report_.is_progress_due())
-      report_.show_progress(std::to_string(removed) + " old keys removed");
+    if (report_.progress.is_due())
+      report_.progress.show(std::to_string(removed) + " old keys removed");
     if (between_pages)
       between_pages();
   });
@@ -649,8 +649,8 @@ bool replay_target::release_expiry(const keyspace& in) {
       expired += static_cast<uint64_t>(counts.items[1].number);
     }
     release_fields(port, in.port_database, hashes);
-    if (report_.is_progress_due())
-      report_.show_progress("restoring expiry times, " + std::to_string(seen)
+    if (report_.progress.is_due())
+      report_.progress.show("restoring expiry times, " + std::to_string(seen)
                             + " keys");
   });
   return has_released;

@@ -71,8 +71,8 @@ void replica_link::copy_snapshot(const std::string& replication_id,
       if (watch_source())
         target_.store_state();
       context_.serve_others(*this);
-      if (report_.is_progress_due())
-        report_.show_progress(std::to_string(loader.imported())
+      if (report_.progress.is_due())
+        report_.progress.show(std::to_string(loader.imported())
                               + " keys copied");
       bytes = receive(redis_connection::wait_slice);
     }
@@ -217,8 +217,8 @@ void replica_link::advance_to(uint64_t offset, std::set<std::string>&) {
   while (applied_ < offset && is_open() && report_.ok()) {
     step(offset, redis_connection::wait_slice);
     context_.serve_others(*this);
-    if (applied_ < offset && report_.is_progress_due())
-      report_.show_progress("catching up, lag "
+    if (applied_ < offset && report_.progress.is_due())
+      report_.progress.show("catching up, lag "
                             + std::to_string(offset - applied_) + " bytes");
   }
 }

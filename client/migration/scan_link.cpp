@@ -78,8 +78,8 @@ void scan_link::copy_database(uint64_t database, bool may_have_surplus) {
     // Notifications go first, because the source drops a slow subscriber.
     std::set<std::string> none;
     advance_to(0, none);
-    if (report_.is_progress_due())
-      report_.show_progress(std::to_string(context_.scanned_keys)
+    if (report_.progress.is_due())
+      report_.progress.show(std::to_string(context_.scanned_keys)
                             + " keys copied");
   };
   key_reader reader{context_, *this, database};
@@ -185,8 +185,8 @@ void scan_link::finish_copies() {
        !large_.has_finished(ticket) && is_open() && report_.ok();) {
     poll({});
     context_.serve_others(*this);
-    if (report_.is_progress_due())
-      report_.show_progress("copying large keys in pages");
+    if (report_.progress.is_due())
+      report_.progress.show("copying large keys in pages");
   }
 }
 

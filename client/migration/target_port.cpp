@@ -97,8 +97,8 @@ bool target_port::retry(const std::function<bool()>& step) {
     if (!report_.ok() || !retries.pause())
       report_.stop("covey's Redis port has failed for a minute (" + failure_
                    + "); check the cluster, then repeat the command");
-    else if (report_.is_progress_due()) {
-      report_.show_progress("waiting for covey: " + for_terminal(failure_));
+    else if (report_.progress.is_due()) {
+      report_.progress.show("waiting for covey: " + for_terminal(failure_));
       has_reported = true;
     }
   }

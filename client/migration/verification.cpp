@@ -89,8 +89,8 @@ std::string verification::large_difference(source_link& link,
     checks = std::move(page->checks);
     link.poll({});
     context_.serve_others(link);
-    if (context_.report.is_progress_due())
-      context_.report.show_progress("comparing a large key in pages");
+    if (context_.report.progress.is_due())
+      context_.report.progress.show("comparing a large key in pages");
   }
   return {};
 }
@@ -128,8 +128,8 @@ void verification::compare_page(source_link& link, key_reader& reader,
   for (const auto& key : large)
     compare_large_key(link, reader, key);
   link.poll({});
-  if (context_.report.is_progress_due())
-    context_.report.show_progress(std::to_string(total.compared)
+  if (context_.report.progress.is_due())
+    context_.report.progress.show(std::to_string(total.compared)
                                   + " keys compared");
 }
 
