@@ -8,7 +8,6 @@
 #include "covey/core/dynamodb/values/api_error.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace covey::client {
 
@@ -35,15 +34,6 @@ uint64_t steady_ms_plus(microseconds offset) {
 }
 
 } // namespace
-
-bool sleep_unless_interrupted(uint64_t ms, const std::function<bool()>& wakes) {
-  using clock = std::chrono::steady_clock;
-  auto end = clock::now() + std::chrono::milliseconds{ms};
-  while (!was_interrupted() && clock::now() < end && !(wakes && wakes()))
-    std::this_thread::sleep_until(
-      std::min(end, clock::now() + std::chrono::milliseconds{50}));
-  return !was_interrupted();
-}
 
 void announce_points(const common_arguments& opts, client& kv,
                      const wire::BackupRecord::Points& x) {

@@ -10,11 +10,6 @@
 
 namespace covey::client {
 
-/// Returns false after an interrupt, and true once `wakes` is true or the time
-/// has passed.
-bool sleep_unless_interrupted(uint64_t ms,
-                              const std::function<bool()>& wakes = {});
-
 /// Tells the cluster's monitoring the state of its archiver or standby.
 void announce_points(const common_arguments& opts, client& kv,
                      const wire::BackupRecord::Points& x);

@@ -10,6 +10,7 @@
 #include "covey/client/archive/point_merging.hpp"
 #include "covey/client/archive/table_jobs.hpp"
 #include "covey/client/common/interrupt.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/warnings.hpp"
 
 #include <algorithm>

@@ -1,5 +1,7 @@
 #include "covey/client/archive/keyspace_archiver.hpp"
 
+#include "covey/client/common/polling.hpp"
+
 namespace covey::client {
 
 namespace {

@@ -7,6 +7,7 @@
 #include "covey/client/archive/standby_keyspace.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"

@@ -1,6 +1,7 @@
 #include "covey/client/command/change_waiting.hpp"
 
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
@@ -11,7 +12,6 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 #include <string_view>
-#include <thread>
 #include <unistd.h>
 #include <utility>
 
@@ -97,7 +97,9 @@ int wait_for_change(const options& opts, client& kv, change_progress what,
   progress_line line;
   auto has_shown = false;
   auto at = phase::unknown;
-  for (int failures = 0; at != phase::finished && at != phase::given_up;) {
+  int failures = 0;
+  for (poll_schedule polls{change_poll};
+       at != phase::finished && at != phase::given_up && polls.next();) {
     auto s = kv.status(opts.request);
     auto now_ms = static_cast<uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(steady::now()
@@ -120,7 +122,6 @@ int wait_for_change(const options& opts, client& kv, change_progress what,
         has_shown = true;
       }
     }
-    std::this_thread::sleep_for(change_poll);
   }
   line.clear();
   auto done = at == phase::finished;

@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/unused_databases.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/cluster_plan.hpp"
@@ -15,7 +16,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <thread>
 
 namespace covey::client {
 
@@ -76,14 +76,15 @@ private:
 
   /// The nodes may have just been started.
   failure begin_plan() {
-    auto end = std::chrono::steady_clock::now()
-               + std::chrono::seconds{opts_.apply.wait_s};
-    for (std::string shown;;
-         std::this_thread::sleep_for(std::chrono::milliseconds{250})) {
+    failure error;
+    std::string shown;
+    for (poll_schedule polls{std::chrono::milliseconds{250},
+                             std::chrono::seconds{opts_.apply.wait_s}};
+         polls.next();) {
       // Unlike other requests, this one is answered by a node without a
       // cluster.
       auto status = kv_.describe(opts_.request);
-      failure error{static_cast<errc>(status.code()), status.text()};
+      error = {static_cast<errc>(status.code()), status.text()};
       if (error.code == errc::none)
         plan_ = cluster_plan::begin(opts_, kv_, error);
       // A node of 0.5.0 cannot have a majority confirm its state.
@@ -91,13 +92,13 @@ private:
           && (!opts_.apply.is_dry_run
               || (opts_.apply.checks && !plan_->is_atomic())))
         error = why_not_formed(status, plan_->epoch());
-      if (exit_code(error.code) != exits::unavailable
-          || std::chrono::steady_clock::now() >= end)
-        return error;
+      if (exit_code(error.code) != exits::unavailable || polls.has_expired())
+        break;
       if (std::exchange(shown, error.text) != error.text)
         std::fprintf(stderr, "covey: apply: waiting for the cluster: %s\n",
                      for_terminal(error.text).c_str());
     }
+    return error;
   }
 
   void note(int line, const std::string& error) {

@@ -3,6 +3,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/client/common/warnings.hpp"
@@ -12,7 +13,6 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 namespace covey::client {
 
@@ -20,7 +20,7 @@ namespace {
 
 constexpr auto balance_survey_timeout = std::chrono::milliseconds{2000};
 constexpr auto pause_poll_period = std::chrono::milliseconds{100};
-constexpr int max_pause_polls = 50;
+constexpr auto pause_poll_limit = std::chrono::seconds{5};
 
 struct balance_overview {
   partition_table partitions;
@@ -142,11 +142,11 @@ void pause_all_members(const options& opts, client& kv,
   auto lags = [](const wire::StatusReply& x) {
     return x.has_balance() && !x.balance().paused();
   };
-  for (int i = 0; i < max_pause_polls; ++i) {
+  for (poll_schedule polls{pause_poll_period, pause_poll_limit};
+       polls.next();) {
     auto others = ask_other_members(opts, status);
     if (std::none_of(others.begin(), others.end(), lags))
       return;
-    std::this_thread::sleep_for(pause_poll_period);
   }
 }
 

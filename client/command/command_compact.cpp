@@ -4,11 +4,11 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/progress_line.hpp"
 
 #include <chrono>
 #include <cstdio>
-#include <thread>
 
 namespace covey::client {
 
@@ -216,7 +216,7 @@ int run_compact(const options& opts, client& kv) {
     return exits::usage;
   }
   progress_line progress;
-  for (;;) {
+  for (poll_schedule polls{compaction_poll}; polls.next();) {
     if (auto refusal = poll_compactions(opts, all)) {
       progress.clear();
       return report(opts.command, *refusal);
@@ -226,7 +226,6 @@ int run_compact(const options& opts, client& kv) {
       break;
     if (progress.is_due())
       progress.show(compaction_progress(all));
-    std::this_thread::sleep_for(compaction_poll);
   }
   progress.clear();
   return report_compactions(opts, cluster, all);

@@ -7,6 +7,7 @@
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/warnings.hpp"
@@ -176,7 +177,7 @@ bool conversion::wait_for_members(const member_test& test) {
   for (const auto& member : status_.members())
     waiting.push_back(
       parse_node_address(member.address()).value_or(node_address{}));
-  for (; !was_interrupted(); std::this_thread::sleep_for(survey_interval)) {
+  for (poll_schedule polls{survey_interval}; polls.next();) {
     auto replies = ask_members(waiting, opts_, opts_.request.timeout);
     std::vector<node_address> rest;
     for (size_t i = 0; i < replies.size(); ++i) {

@@ -4,6 +4,7 @@
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/stop_rules.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/connection/address.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
@@ -18,8 +19,6 @@
 namespace covey::client {
 
 namespace {
-
-using steady = std::chrono::steady_clock;
 
 constexpr auto look_pause = std::chrono::milliseconds{500};
 /// A working follower stores a committed entry within this time.
@@ -129,17 +128,17 @@ objections look(const options& opts, client& kv, const wire::StatusReply& first,
 } // namespace
 
 int run_may_stop(const options& opts, client& kv) {
-  auto end = steady::now() + std::chrono::seconds{opts.for_s};
   // Not ended: the process is.
   auto& all = *new clients;
   objections against;
-  for (;; std::this_thread::sleep_for(look_pause)) {
+  for (poll_schedule polls{look_pause, std::chrono::seconds{opts.for_s}};
+       polls.next();) {
     auto status = kv.status(opts.request);
     // Waiting does not help against missing rights.
     if (static_cast<errc>(status.code()) == errc::permission_denied)
       return report("may-stop", {errc::permission_denied, status.text()});
     against = look(opts, kv, status, all);
-    if (against.empty() || steady::now() >= end)
+    if (against.empty())
       break;
   }
   if (opts.json)

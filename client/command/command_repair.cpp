@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 
@@ -10,7 +11,6 @@
 #include <nlohmann/json.hpp>
 #include <random>
 #include <set>
-#include <thread>
 
 namespace covey::client {
 
@@ -96,7 +96,8 @@ int run_repair(const options& opts, client& kv) {
   progress_line progress;
   wire::RepairReply r;
   auto begun = false;
-  for (int failures = 0;;) {
+  int failures = 0;
+  for (poll_schedule polls{repair_poll}; polls.next();) {
     r = kv.repair(request, opts.request);
     auto code = static_cast<errc>(r.code());
     // The first answer says whether there is a repair at all.
@@ -112,7 +113,6 @@ int run_repair(const options& opts, client& kv) {
       if (r.done())
         break;
     }
-    std::this_thread::sleep_for(repair_poll);
   }
   progress.clear();
   note_skipped_keyspaces(kv.status(opts.request));

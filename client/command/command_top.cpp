@@ -3,6 +3,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/messages/status/cluster_top.hpp"
@@ -11,7 +12,6 @@
 #include <cctype>
 #include <nlohmann/json.hpp>
 #include <sys/ioctl.h>
-#include <thread>
 #include <unistd.h>
 
 namespace covey::client {
@@ -185,7 +185,9 @@ size_t terminal_lines() {
 
 int run_top(const options& opts, client& kv) {
   auto is_live = !opts.json && !opts.top.is_once && ::isatty(STDOUT_FILENO);
-  for (auto is_first = true;; is_first = false) {
+  auto is_first = true;
+  for (poll_schedule polls{top_refresh_period}; polls.next();
+       is_first = false) {
     auto reply = read_cluster_top(opts, kv);
     failure error{static_cast<errc>(reply.code()), reply.text()};
     // A live view outlasts the restart of a node.
@@ -202,9 +204,9 @@ int run_top(const options& opts, client& kv) {
                + (error.code == errc::none
                     ? top_text(reply, opts.top, terminal_lines())
                     : error_line("top", error) + '\n')))
-      return exits::done;
-    std::this_thread::sleep_for(top_refresh_period);
+      break;
   }
+  return exits::done;
 }
 
 } // namespace covey::client

@@ -3,11 +3,11 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <chrono>
 #include <cstdio>
-#include <thread>
 #include <utility>
 
 namespace covey::client {
@@ -123,34 +123,33 @@ void print_finished(const options& opts, const wire::MemberReply& reply) {
 }
 
 int finish_upgrade(const options& opts, client& kv) {
-  auto deadline = std::chrono::steady_clock::now()
-                  + std::chrono::seconds{opts.upgrade.wait_s};
   auto may_be_applied = false;
-  std::string shown;
-  for (;; std::this_thread::sleep_for(std::chrono::seconds{1})) {
+  failure error;
+  std::string reason;
+  for (poll_schedule polls{std::chrono::seconds{1},
+                           std::chrono::seconds{opts.upgrade.wait_s}};
+       polls.next();) {
     auto reply = request_finish(opts, kv, may_be_applied);
-    auto code = static_cast<errc>(reply.code());
-    if (code == errc::none) {
+    error = {static_cast<errc>(reply.code()), reply.text()};
+    if (error.code == errc::none) {
       print_finished(opts, reply);
       return exits::done;
     }
-    auto reason
-      = for_terminal(reply.text().empty() ? to_string(code) : reply.text());
-    if (code != errc::permission_denied
-        && std::chrono::steady_clock::now() < deadline) {
-      if (std::exchange(shown, reason) != reason)
-        std::fprintf(stderr, "covey: upgrade: waiting: %s.\n", reason.c_str());
-      continue;
-    }
-    if (!may_be_applied)
-      return report(opts.command, {code, reply.text()});
-    std::fprintf(
-      stderr,
-      "covey: upgrade: %s. The upgrade may still be finished: do not "
-      "roll back, and repeat this command until it succeeds.\n",
-      reason.c_str());
-    return exits::unavailable;
+    auto shown = std::exchange(
+      reason,
+      for_terminal(error.text.empty() ? to_string(error.code) : error.text));
+    if (error.code == errc::permission_denied || polls.has_expired())
+      break;
+    if (reason != shown)
+      std::fprintf(stderr, "covey: upgrade: waiting: %s.\n", reason.c_str());
   }
+  if (!may_be_applied)
+    return report(opts.command, error);
+  std::fprintf(stderr,
+               "covey: upgrade: %s. The upgrade may still be finished: do not "
+               "roll back, and repeat this command until it succeeds.\n",
+               reason.c_str());
+  return exits::unavailable;
 }
 
 } // namespace

@@ -4,12 +4,12 @@
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/keyspace_status.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 
 #include <cstdio>
-#include <thread>
 
 namespace covey::client {
 
@@ -102,7 +102,7 @@ int wait_for_split_or_merge(const options& opts, client& kv,
   auto heard = std::chrono::steady_clock::now();
   progress_line progress;
   catch_interrupt();
-  for (; !was_interrupted(); std::this_thread::sleep_for(split_poll_period)) {
+  for (poll_schedule polls{split_poll_period}; polls.next();) {
     auto status = kv.describe(opts.request);
     auto now = std::chrono::steady_clock::now();
     if (status.code() != 0

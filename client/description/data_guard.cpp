@@ -1,9 +1,9 @@
 #include "covey/client/description/data_guard.hpp"
 
+#include "covey/client/common/polling.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace covey::client {
 
@@ -48,15 +48,17 @@ bool has_cached_items(const std::string& keyspace, const common_arguments& opts,
 /// The partitions of a new cluster may still be electing their leaders.
 bool has_more_than(uint64_t bytes, const core::keyspace& ks,
                    const common_arguments& opts, client& kv) {
-  auto end = std::chrono::steady_clock::now() + std::chrono::seconds{20};
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{250})) {
+  auto result = true;
+  for (poll_schedule polls{std::chrono::milliseconds{250},
+                           std::chrono::seconds{20}};
+       polls.next();) {
     auto error = errc::none;
-    auto result = ks.is_cache() ? has_cached_items(ks.name, opts, kv, error)
-                                : scan_finds(bytes, ks.name, opts, kv, error);
-    if (exit_code(error) != exits::unavailable
-        || std::chrono::steady_clock::now() >= end)
-      return result;
+    result = ks.is_cache() ? has_cached_items(ks.name, opts, kv, error)
+                           : scan_finds(bytes, ks.name, opts, kv, error);
+    if (exit_code(error) != exits::unavailable)
+      break;
   }
+  return result;
 }
 
 bool is_near_quota(uint64_t quota_mb, const core::keyspace& ks,

@@ -1,6 +1,7 @@
 #include "covey/client/trigger/trigger.hpp"
 
 #include "covey/client/backup/backup_time.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
@@ -154,7 +155,7 @@ bool trigger_copy::keep_lease(const deliveries& work) {
   auto handled = [](const core::dynamodb::trigger_progress& x) {
     return x.delivered + x.set_aside;
   };
-  for (; !was_interrupted(); std::this_thread::sleep_for(trigger_tick)) {
+  for (poll_schedule polls{trigger_tick}; polls.next();) {
     auto status = work.status();
     if (status.failure || status.has_ended)
       break;

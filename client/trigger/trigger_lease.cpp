@@ -1,5 +1,6 @@
 #include "covey/client/trigger/trigger_lease.hpp"
 
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
@@ -90,7 +91,7 @@ trigger_lease::read(retry_schedule retries) {
 bool trigger_lease::acquire(const std::function<checkpoint()>& first) {
   core::dynamodb::lease_watch watch;
   std::string awaited;
-  for (; !was_interrupted(); std::this_thread::sleep_for(lease_read_interval)) {
+  for (poll_schedule polls{lease_read_interval}; polls.next();) {
     auto seen = read(link_.endpoint().retries());
     // Starting again could skip records.
     if (!seen && has_existed_)
@@ -145,7 +146,7 @@ trigger_lease::release(core::dynamodb::trigger_progress progress) {
 
 bool trigger_lease::remove() {
   core::dynamodb::lease_watch watch;
-  for (; !was_interrupted(); std::this_thread::sleep_for(lease_read_interval)) {
+  for (poll_schedule polls{lease_read_interval}; polls.next();) {
     auto seen = read(link_.endpoint().retries());
     if (!seen)
       return has_existed_;
