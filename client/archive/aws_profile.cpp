@@ -2,9 +2,9 @@
 
 #include "covey/client/common/tool_error.hpp"
 #include "covey/client/description/description.hpp"
-#include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <cstdlib>
 #include <cstring>
@@ -32,8 +32,6 @@ bool is_header_of_profile(std::string_view line, const std::string& profile) {
 aws_settings parse_aws_settings(std::string_view text,
                                 const std::string& profile) {
   aws_settings result;
-  if (text.rfind("\xef\xbb\xbf", 0) == 0)
-    text.remove_prefix(3);
   // The lines below a name without a value are those of one service.
   size_t nested_after = SIZE_MAX;
   for (auto is_wanted = true; !text.empty();) {
@@ -77,7 +75,7 @@ std::string aws_profile_name() {
 aws_settings read_aws_file(const std::string& path,
                            const std::string& profile) {
   std::string error;
-  auto text = read_secret_file(path, error);
+  auto text = ini::read_text_file(path, error);
   if (!text)
     throw tool_error{error};
   return parse_aws_settings(*text, profile);

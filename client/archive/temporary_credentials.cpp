@@ -7,7 +7,7 @@
 #include "covey/client/common/retries.hpp"
 #include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/url.hpp"
-#include "covey/client/description/secret_files.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <array>
 #include <csignal>
@@ -121,7 +121,7 @@ s3_credentials run_credential_process(const std::string& command) {
 s3_credentials assume_role(const web_identity& x, const std::string& region) {
   std::string error;
   // Kubernetes replaces the token from time to time.
-  auto token = read_secret_file(x.token_file, error);
+  auto token = ini::read_text_file(x.token_file, error);
   if (!token)
     throw tool_error{error};
   token->erase(token->find_last_not_of(" \r\n") + 1);

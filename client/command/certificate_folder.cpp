@@ -2,6 +2,7 @@
 
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/utc_text.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <ctime>
 #include <fcntl.h>
@@ -79,7 +80,7 @@ std::string certificate_folder::write_pair(const std::string& name,
 
 std::string certificate_folder::read_trusted(std::string& out) const {
   std::string error;
-  out = read_secret_file(path_of("ca.crt"), error).value_or("");
+  out = ini::read_text_file(path_of("ca.crt"), error).value_or("");
   if (!out.empty() && out.back() != '\n')
     out += '\n';
   return error.empty() ? error : error + "; name the directory that has the CA";
@@ -88,7 +89,7 @@ std::string certificate_folder::read_trusted(std::string& out) const {
 std::string certificate_folder::read_next(network::pem_pair& out) const {
   std::string error;
   auto text
-    = read_secret_file(path_of(next_authority_file), error).value_or("");
+    = ini::read_text_file(path_of(next_authority_file), error).value_or("");
   auto key = text.find("-----BEGIN PRIVATE KEY");
   out = {network::certificate_of_key({text, text}),
          text.substr(std::min(key, text.size()))};
@@ -111,7 +112,7 @@ std::string certificate_folder::open_authority() {
   auto error = read_trusted(trusted_);
   if (!error.empty())
     return error;
-  authority_.key = read_secret_file(path_of("ca.key"), error).value_or("");
+  authority_.key = ini::read_text_file(path_of("ca.key"), error).value_or("");
   if (!error.empty())
     return error + "; run the command where the CA's key is";
   authority_.certificate
@@ -136,7 +137,7 @@ std::string certificate_folder::keep_replaced(const std::string& name,
   auto file = name + ".crt.old";
   std::string error;
   auto earlier = file_exists(path_of(file))
-                   ? read_secret_file(path_of(file), error)
+                   ? ini::read_text_file(path_of(file), error)
                    : std::string{};
   if (!earlier)
     return error;

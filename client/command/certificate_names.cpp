@@ -3,6 +3,7 @@
 #include "covey/client/description/secret_files.hpp"
 #include "covey/core/base/name.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>
@@ -49,7 +50,7 @@ std::string certificate_names::load(const std::string& directory,
   // An unreadable list must not pass for an empty one.
   for (const auto& file : {path, directory + '/' + network::node_list_file})
     if (error.empty() && file_exists(file))
-      read_secret_file(file, error);
+      ini::read_text_file(file, error);
   if (!error.empty())
     return error;
   auto entries = network::read_list_entries(path);

@@ -11,6 +11,7 @@
 #include "covey/client/error_text.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/epoch_frames.hpp"
+#include "covey/messages/ini/text_file.hpp"
 #include "covey/messages/network/certificate_facts.hpp"
 #include "covey/messages/network/password.hpp"
 
@@ -123,7 +124,7 @@ std::string add_revoked(const std::string& path, wire::UserRequest& out) {
              : path + " is neither a file nor a hexadecimal serial number";
   }
   auto error = "cannot read a certificate in PEM format from " + path;
-  auto pem = read_secret_file(path, error).value_or("");
+  auto pem = ini::read_text_file(path, error).value_or("");
   auto known = out.revoked_certificates_size();
   for (const auto& certificate : network::parse_certificates(pem)) {
     auto x = network::facts_of(*certificate);

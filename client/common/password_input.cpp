@@ -2,10 +2,10 @@
 
 #include "covey/core/base/utf8.hpp"
 #include "covey/core/cluster/access/access_policy.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <cerrno>
 #include <cstring>
-#include <string_view>
 #include <termios.h>
 #include <unistd.h>
 
@@ -13,11 +13,10 @@ namespace covey::client {
 
 namespace {
 
-constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
-
 std::string read_first_line(std::FILE* from) {
   std::string line;
-  auto limit = core::max_password_bytes + utf8_mark.size();
+  // Leaves room for a byte-order mark.
+  auto limit = core::max_password_bytes + 3;
   for (int c = std::fgetc(from);
        c != EOF && c != '\n' && c != '\r' && line.size() <= limit;
        c = std::fgetc(from))
@@ -41,9 +40,7 @@ std::string read_without_echo(std::FILE* from) {
 } // namespace
 
 std::optional<std::string> read_password(std::FILE* from, std::string& error) {
-  auto line = read_without_echo(from);
-  if (line.rfind(utf8_mark, 0) == 0)
-    line.erase(0, utf8_mark.size());
+  std::string line{ini::without_byte_order_mark(read_without_echo(from))};
   if (line.empty())
     error = "the first line is empty; it must hold the password";
   else if (line.size() > core::max_password_bytes)

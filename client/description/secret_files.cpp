@@ -3,7 +3,6 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
-#include <fstream>
 #include <unistd.h>
 
 namespace covey::client {
@@ -25,19 +24,6 @@ std::string create_secret_file(const std::string& path,
   }
   ::close(file);
   return error;
-}
-
-std::optional<std::string> read_secret_file(const std::string& path,
-                                            std::string& error) {
-  std::string text(64 << 10, '\0');
-  std::ifstream in{path, std::ios::binary};
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (in.fail() && !in.eof()) {
-    error = "cannot read '" + path + "': " + std::strerror(errno);
-    return std::nullopt;
-  }
-  text.resize(static_cast<size_t>(in.gcount()));
-  return text;
 }
 
 bool file_exists(const std::string& path) {

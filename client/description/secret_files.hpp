@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include <optional>
 #include <string>
 
 namespace covey::client {
@@ -11,10 +10,6 @@ namespace covey::client {
 /// nothing.
 std::string create_secret_file(const std::string& path,
                                const std::string& text);
-
-/// The first 64 KB. Sets `error` if the file cannot be read.
-std::optional<std::string> read_secret_file(const std::string& path,
-                                            std::string& error);
 
 bool file_exists(const std::string& path);
 

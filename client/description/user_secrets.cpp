@@ -5,6 +5,7 @@
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/messages/ini/text_file.hpp"
 #include "covey/messages/network/password.hpp"
 
 #include <algorithm>
@@ -103,7 +104,7 @@ user_secrets::read_key(const described_option& file, const core::user& owner,
   auto error = path
                + " must have one AWS_ACCESS_KEY_ID of 20 characters, and one "
                  "AWS_SECRET_ACCESS_KEY of 40";
-  auto key = parse_access_key(read_secret_file(path, error).value_or(""));
+  auto key = parse_access_key(ini::read_text_file(path, error).value_or(""));
   if (key.id.size() != core::access_key::id_bytes
       || key.secret.size() != core::access_key::secret_bytes) {
     errors_.add(file.line, error);

@@ -3,6 +3,7 @@
 #include "covey/client/import/line_reader.hpp"
 #include "covey/client/import/record_splitter.hpp"
 #include "covey/core/dynamodb/client/import_format.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -33,9 +34,7 @@ struct listing_error : std::runtime_error {
 
 /// Concatenated files have a byte order mark at the start of each.
 std::string_view without_margin(std::string_view line) {
-  constexpr std::string_view mark = "\xef\xbb\xbf";
-  if (line.substr(0, mark.size()) == mark)
-    line.remove_prefix(mark.size());
+  line = ini::without_byte_order_mark(line);
   return line.substr(std::min(line.size(), line.find_first_not_of(" \t\r")));
 }
 

@@ -1,10 +1,10 @@
 #include "covey/client/migration/append_only_files.hpp"
 
 #include "covey/core/redis/migration/aof_manifest.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <cstring>
 #include <fcntl.h>
-#include <fstream>
 #include <unistd.h>
 
 namespace covey::client {
@@ -12,8 +12,6 @@ namespace covey::client {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr size_t max_manifest_bytes = 1 << 20;
 
 /// Such as ".base.rdb".
 std::string file_role(const fs::path& x) {
@@ -48,16 +46,11 @@ std::string append_only_files::open(const fs::path& path) {
                                 : "several manifests")
            + "; give the path of a file";
   const auto& manifest = manifests.front();
-  std::ifstream in{manifest, std::ios::binary};
-  if (!in)
-    return "cannot open '" + manifest.string() + "': " + std::strerror(errno);
-  std::string text(max_manifest_bytes, '\0');
-  in.read(text.data(), max_manifest_bytes);
-  text.resize(static_cast<size_t>(in.gcount()));
-  std::string why = "it is too large";
-  std::vector<std::string> names;
-  if (in.eof())
-    names = core::migration::files_of_manifest(text, why);
+  std::string why;
+  auto text = ini::read_text_file(manifest.string(), why);
+  if (!text)
+    return why;
+  auto names = core::migration::files_of_manifest(*text, why);
   if (names.empty())
     return "cannot use the manifest '" + manifest.string() + "': " + why;
   for (const auto& name : names) {

@@ -1,7 +1,9 @@
 #include "covey/client/trigger/function_client.hpp"
 
 #include "covey/client/common/tool_error.hpp"
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -31,21 +33,21 @@ bool is_header_line(std::string_view line) {
 }
 
 std::string_view trimmed_header_line(std::string_view line) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   constexpr std::string_view space = " \t\r";
-  if (line.substr(0, byte_order_mark.size()) == byte_order_mark)
-    line.remove_prefix(byte_order_mark.size());
   line = line.substr(0, line.find_last_not_of(space) + 1);
   return line.substr(std::min(line.size(), line.find_first_not_of(space)));
 }
 
 std::vector<std::string> read_headers_file(const std::string& path) {
   std::vector<std::string> result;
-  std::ifstream in{path};
+  std::string error;
+  auto text = ini::read_text_file(path, error);
+  if (!text)
+    throw tool_error{error + "; check --headers-file", tool_error::kind::usage};
   size_t number = 0;
-  for (std::string text; std::getline(in, text);) {
+  for (std::string_view rest = *text; !rest.empty();) {
     ++number;
-    auto line = trimmed_header_line(text);
+    auto line = trimmed_header_line(core::take_until(rest, '\n'));
     if (line.empty() || line.front() == '#')
       continue;
     // The line may hold a secret.
@@ -55,9 +57,6 @@ std::vector<std::string> read_headers_file(const std::string& path) {
                        tool_error::kind::usage};
     result.emplace_back(line);
   }
-  if (!in.eof())
-    throw tool_error{"cannot read --headers-file " + path,
-                     tool_error::kind::usage};
   return result;
 }
 

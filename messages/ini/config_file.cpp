@@ -1,5 +1,7 @@
 #include "covey/messages/ini/config_file.hpp"
 
+#include "covey/messages/ini/text_file.hpp"
+
 #include <caf/detail/parser/read_ini.hpp>
 #include <caf/parser_state.hpp>
 #include <caf/string_view.hpp>
@@ -231,12 +233,9 @@ private:
   int line_ = 0;
 };
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-
 /// Without a byte-order mark, and with LF in place of CRLF and CR.
 std::string with_unix_lines(std::string_view text) {
-  if (text.substr(0, byte_order_mark.size()) == byte_order_mark)
-    text.remove_prefix(byte_order_mark.size());
+  text = without_byte_order_mark(text);
   std::string result;
   result.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i)

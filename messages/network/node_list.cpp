@@ -2,11 +2,12 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/base/parsing.hpp"
+#include "covey/messages/ini/text_file.hpp"
 
 #include <arpa/inet.h>
-#include <fstream>
 #include <iomanip>
 #include <limits>
+#include <sstream>
 
 namespace covey::network {
 
@@ -40,17 +41,13 @@ std::optional<listed_node> parse_listed_node(std::string_view text) {
 
 std::vector<std::string> read_list_entries(const std::string& path) {
   constexpr int max_entry_bytes = 512;
-  constexpr size_t max_entries = 100'000;
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  std::ifstream in{path};
+  std::string ignored;
+  std::istringstream in{ini::read_text_file(path, ignored).value_or("")};
   std::vector<std::string> result;
-  for (std::string word; result.size() < max_entries
-                         && in >> std::setw(max_entry_bytes) >> word;) {
-    if (word.rfind(byte_order_mark, 0) == 0)
-      word.erase(0, byte_order_mark.size());
+  for (std::string word; in >> std::setw(max_entry_bytes) >> word;) {
     if (word.find_first_of("#;") == 0)
       in.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
-    else if (!word.empty())
+    else
       result.push_back(word);
   }
   return result;

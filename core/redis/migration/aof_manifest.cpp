@@ -12,8 +12,6 @@ std::vector<std::string> files_of_manifest(std::string_view text,
                                            std::string& error) {
   std::vector<std::string> result;
   auto has_base = false;
-  if (std::string_view mark = "\xef\xbb\xbf"; text.rfind(mark, 0) == 0)
-    text.remove_prefix(mark.size());
   for (size_t number = 1; !text.empty(); ++number) {
     auto line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
