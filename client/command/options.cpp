@@ -240,7 +240,7 @@ void add_import(CLI::App& app, import_arguments& out, raw_options& raw) {
     "time in\n"
     "milliseconds since 1970. Lines with the same key are applied in order. "
     "JSON\n"
-    "arrays, gzip and UTF-16 are also accepted.\n"
+    "arrays, gzip and UTF-16 with a byte-order mark are also accepted.\n"
     "An RDB file of Redis or Valkey is recognized by its content. Database 0 "
     "goes to\n"
     "the keyspace and, without --keyspace, database N to keyspace dbN.\n"

@@ -1,5 +1,7 @@
 #include "covey/client/import/text_decoder.hpp"
 
+#include "covey/messages/ini/text_file.hpp"
+
 #include <array>
 #include <cerrno>
 #include <iconv.h>
@@ -83,7 +85,7 @@ private:
 
 class text_decoder::converter {
 public:
-  explicit converter(const char* from) : state_(::iconv_open("UTF-8", from)) {}
+  converter() : state_(::iconv_open("UTF-8", "UTF-16")) {}
   ~converter() {
     ::iconv_close(state_);
   }
@@ -164,22 +166,20 @@ bool text_decoder::convert(std::string_view bytes, std::string& out) {
     text_begun_ = true;
     begin = std::exchange(text_head_, {});
     bytes = begin;
-    // The first character of what can be imported is of ASCII.
-    if (begins_with(bytes, "\xef\xbb\xbf"sv))
-      bytes.remove_prefix(3);
-    else if (begins_with(bytes, "\xff\xfe"sv) || bytes[1] == '\0')
-      converter_ = std::make_unique<converter>("UTF-16LE");
-    else if (begins_with(bytes, "\xfe\xff"sv) || bytes[0] == '\0')
-      converter_ = std::make_unique<converter>("UTF-16BE");
+    // iconv takes the byte order from the mark, and drops that.
     if (begins_with(bytes, "\xff\xfe"sv) || begins_with(bytes, "\xfe\xff"sv))
-      bytes.remove_prefix(2);
+      converter_ = std::make_unique<converter>();
+    else if (bytes.substr(0, head_bytes).find('\0') != std::string_view::npos)
+      return fail("the file is binary, or UTF-16 without a byte-order mark: "
+                  "save it as UTF-8");
+    bytes = ini::without_byte_order_mark(bytes);
   }
   if (converter_ == nullptr) {
     out.append(bytes);
     return true;
   }
   return converter_->take(bytes, out)
-         || fail("the file looks like UTF-16 but is invalid: save it as UTF-8");
+         || fail("the file is not valid UTF-16: save it as UTF-8");
 }
 
 bool text_decoder::finish(std::string& out) {
@@ -190,8 +190,7 @@ bool text_decoder::finish(std::string& out) {
   }
   if (!text_begun_) {
     text_begun_ = true;
-    auto text = std::exchange(text_head_, {});
-    out.append(begins_with(text, "\xef\xbb\xbf"sv) ? text.substr(3) : text);
+    out.append(ini::without_byte_order_mark(std::exchange(text_head_, {})));
   }
   if (gzip_ != nullptr && !gzip_->ended())
     return fail("the gzip data is truncated");

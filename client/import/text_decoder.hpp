@@ -8,8 +8,8 @@
 
 namespace covey::client {
 
-/// Unpacks gzip, converts UTF-16, and drops the mark that editors put in front
-/// of a text. What it cannot read it names.
+/// Unpacks gzip, and drops a byte-order mark. The text is UTF-8, unless that
+/// mark is UTF-16's.
 class text_decoder {
 public:
   text_decoder();

@@ -88,6 +88,13 @@ CAF_TEST(what cannot be read is named) {
                           100),
                   "refused: the file is compressed with xz: import the output "
                   "of 'xz -dc FILE' instead");
+  auto damaged = packed(std::string(1000, 'x'));
+  damaged[damaged.size() - 8] ^= 1;
+  CAF_CHECK_EQUAL(decoded(damaged, 100), "refused: the gzip data is damaged");
+  for (auto is_big : {false, true})
+    CAF_CHECK_EQUAL(decoded(utf16("{ }", is_big).substr(2), 100),
+                    "refused: the file is binary, or UTF-16 without a "
+                    "byte-order mark: save it as UTF-8");
   CAF_CHECK_EQUAL(decoded(utf16("{}", false) + "x", 100),
                   "refused: the file ends in the middle of a character");
 }
