@@ -51,6 +51,8 @@ endif()
 find_package(Threads REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(Protobuf 3.21 REQUIRED)
+find_package(absl REQUIRED)
+find_library(UNISTRING unistring REQUIRED)
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_path(CAF_INCLUDE_DIR caf/all.hpp REQUIRED)
 find_library(CAF_CORE caf_core REQUIRED)
@@ -224,7 +226,8 @@ set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSI
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/*.cpp)
 list(FILTER sources EXCLUDE REGEX "/core/dynamodb/")
-covey_plantable_library(core ${sources} ${commit_source} LINKS Threads::Threads OpenSSL::Crypto)
+covey_plantable_library(core ${sources} ${commit_source}
+                        LINKS Threads::Threads OpenSSL::Crypto absl::strings ${UNISTRING})
 add_dependencies(covey_core covey_commit)
 target_include_directories(covey_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 
@@ -331,7 +334,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   list(PREPEND sources ${parsers})
   list(REMOVE_DUPLICATES sources)
   covey_library(command ${sources}
-                LINKS covey_client covey_dynamodb CLI11::CLI11 CURL::libcurl
+                LINKS covey_client covey_dynamodb absl::time CLI11::CLI11 CURL::libcurl
                       nlohmann_json::nlohmann_json pugixml::pugixml ZLIB::ZLIB)
   add_executable(covey client/command/main.cpp)
   target_link_libraries(covey PRIVATE covey_command covey_options)

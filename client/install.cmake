@@ -37,6 +37,7 @@ include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(Protobuf)
 find_dependency(OpenSSL)
+find_dependency(absl)
 include(${CMAKE_CURRENT_LIST_DIR}/covey.cmake)
 ]])
 # Programs that ask for 0.1 must still find it.

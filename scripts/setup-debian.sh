@@ -12,7 +12,7 @@ packages=(
   libcaf-dev libwiredtiger-dev libspdlog-dev libfmt-dev protobuf-compiler libprotobuf-dev
   libcli11-dev nlohmann-json3-dev zlib1g-dev libzstd-dev libxxhash-dev libmimalloc-dev libssl-dev
   libboost-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libsimdjson-dev
-  libcurl4-openssl-dev libpugixml-dev ca-certificates
+  libcurl4-openssl-dev libpugixml-dev libabsl-dev libunistring-dev ca-certificates
 )
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2

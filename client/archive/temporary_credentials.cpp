@@ -9,6 +9,8 @@
 #include "covey/client/common/url.hpp"
 #include "covey/messages/ini/text_file.hpp"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <array>
 #include <csignal>
 #include <fcntl.h>
@@ -124,13 +126,13 @@ s3_credentials assume_role(const web_identity& x, const std::string& region) {
   auto token = ini::read_text_file(x.token_file, error);
   if (!token)
     throw tool_error{error};
-  token->erase(token->find_last_not_of(" \r\n") + 1);
+  absl::StripAsciiWhitespace(&*token);
   auto url = environment_value("AWS_ENDPOINT_URL_STS");
   if (url.empty())
     url = environment_value("AWS_ENDPOINT_URL");
   if (url.empty())
     url = "https://sts." + region + ".amazonaws.com"
-          + (region.rfind("cn-", 0) == 0 ? ".cn" : "");
+          + (absl::StartsWith(region, "cn-") ? ".cn" : "");
   auto form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn="
               + url_escaped(x.role) + "&RoleSessionName="
               + url_escaped(x.session.empty() ? "covey" : x.session)

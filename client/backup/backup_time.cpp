@@ -3,7 +3,8 @@
 #include "covey/core/base/parsing.hpp"
 #include "covey/core/base/utc_text.hpp"
 
-#include <cctype>
+#include <absl/strings/str_replace.h>
+#include <absl/time/time.h>
 
 namespace covey::client {
 
@@ -21,28 +22,15 @@ std::optional<uint64_t> parse_time(const std::string& text, uint64_t now_ms) {
                                  {'w', 7 * 86400U}})
       if (text.back() == unit)
         return now_ms - std::min(now_ms, uint64_t{*count} * seconds * 1000);
-  std::tm parts{};
-  const auto* rest = ::strptime(text.c_str(), "%Y-%m-%d", &parts);
-  if (rest == nullptr || (*rest != 'T' && *rest != ' '))
-    return std::nullopt;
-  rest = ::strptime(rest + 1, "%H:%M", &parts);
-  if (rest != nullptr && *rest == ':')
-    rest = ::strptime(rest, ":%S", &parts);
-  if (rest == nullptr)
-    return std::nullopt;
-  int64_t ms = 0;
-  if (*rest == '.' || *rest == ',')
-    for (int64_t weight = 100;
-         std::isdigit(static_cast<unsigned char>(*++rest)) != 0; weight /= 10)
-      ms += weight * (*rest - '0');
-  rest = ::strptime(rest, "%z", &parts);
-  auto given = parts;
-  ms += (::timegm(&parts) - given.tm_gmtoff) * 1000;
-  // timegm turns 30 February into a day in March.
-  if (rest == nullptr || *rest != '\0' || parts.tm_mday != given.tm_mday
-      || ms < 0)
-    return std::nullopt;
-  return ms;
+  auto with_point = absl::StrReplaceAll(text, {{",", "."}});
+  for (const auto* format :
+       {"%Y-%m-%dT%H:%M:%E*S %Ez", "%Y-%m-%d %H:%M:%E*S %Ez",
+        "%Y-%m-%dT%H:%M %Ez", "%Y-%m-%d %H:%M %Ez"})
+    if (absl::Time time; absl::ParseTime(format, with_point, &time, nullptr)
+                         && time >= absl::UnixEpoch()
+                         && time != absl::InfiniteFuture())
+      return absl::ToUnixMillis(time);
+  return std::nullopt;
 }
 
 uint64_t start_of_backup(const std::string& id) {

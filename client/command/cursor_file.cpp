@@ -3,6 +3,7 @@
 #include "covey/client/common/replaced_file.hpp"
 #include "covey/messages/ini/text_file.hpp"
 
+#include <absl/strings/ascii.h>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -20,9 +21,7 @@ std::string read_cursor_file(const std::string& path, std::string& cursor) {
   cursor = ini::read_text_file(path, error).value_or("");
   if (!error.empty())
     return error + "; check --cursor-file";
-  constexpr const char* blanks = " \t\r\n";
-  cursor.erase(cursor.find_last_not_of(blanks) + 1);
-  cursor.erase(0, cursor.find_first_not_of(blanks));
+  absl::StripAsciiWhitespace(&cursor);
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/status/partition_health.hpp"
 
+#include <absl/strings/escaping.h>
 #include <algorithm>
 #include <cstdio>
 #include <map>
@@ -245,13 +246,12 @@ void warn_of_lost_quota(const char* command,
 }
 
 std::string quoted_key(const std::string& key) {
-  constexpr std::string_view digits = "0123456789abcdef";
   auto is_text = is_utf8(key);
   std::string result = "'";
   for (auto c : key) {
     size_t byte = static_cast<unsigned char>(c);
     if (byte < 0x20 || byte == 0x7f || (byte > 0x7f && !is_text))
-      result += {'\\', 'x', digits[byte >> 4], digits[byte & 0xf]};
+      result += "\\x" + absl::BytesToHexString({&c, 1});
     else
       result += c;
   }

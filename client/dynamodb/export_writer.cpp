@@ -6,6 +6,7 @@
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
 
+#include <absl/strings/escaping.h>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -44,16 +45,6 @@ z_stream* new_gzip_stream() {
 void delete_gzip_stream(z_stream* x) {
   deflateEnd(x);
   std::default_delete<z_stream>{}(x);
-}
-
-std::string hex_of_md5(std::string_view digest) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string result;
-  for (auto x : digest) {
-    result += digits[static_cast<uint8_t>(x) >> 4];
-    result += digits[static_cast<uint8_t>(x) & 15U];
-  }
-  return result;
 }
 
 [[noreturn]] void fail_export_file(const char* action,
@@ -140,7 +131,7 @@ void export_writer::close_file() {
   auto md5 = md5_of(path);
   listing_ += nlohmann::ordered_json{{"itemCount", file_items_},
                                      {"md5Checksum", core::base64_encode(md5)},
-                                     {"etag", hex_of_md5(md5)},
+                                     {"etag", absl::BytesToHexString(md5)},
                                      {"dataFileS3Key",
                                       export_data_folder + ('/' + name_)}}
                 .dump()
@@ -162,7 +153,8 @@ std::string export_writer::md5_of(const std::string& name) const {
 void export_writer::write_manifest(const std::string& stem,
                                    const std::string& text) {
   store_->write(stem + ".json", text, true);
-  store_->write(stem + ".md5", hex_of_md5(md5_of(stem + ".json")), true);
+  store_->write(stem + ".md5", absl::BytesToHexString(md5_of(stem + ".json")),
+                true);
 }
 
 void export_writer::finish(const export_source& source) {

@@ -1,10 +1,11 @@
 #include "covey/client/trigger/function_client.hpp"
 
 #include "covey/client/common/tool_error.hpp"
-#include "covey/core/base/parsing.hpp"
-#include "covey/core/base/text.hpp"
 #include "covey/messages/ini/text_file.hpp"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -32,12 +33,6 @@ bool is_header_line(std::string_view line) {
             });
 }
 
-std::string_view trimmed_header_line(std::string_view line) {
-  constexpr std::string_view space = " \t\r";
-  line = line.substr(0, line.find_last_not_of(space) + 1);
-  return line.substr(std::min(line.size(), line.find_first_not_of(space)));
-}
-
 std::vector<std::string> read_headers_file(const std::string& path) {
   std::vector<std::string> result;
   std::string error;
@@ -45,9 +40,9 @@ std::vector<std::string> read_headers_file(const std::string& path) {
   if (!text)
     throw tool_error{error + "; check --headers-file", tool_error::kind::usage};
   size_t number = 0;
-  for (std::string_view rest = *text; !rest.empty();) {
+  for (auto untrimmed : absl::StrSplit(*text, '\n')) {
     ++number;
-    auto line = trimmed_header_line(core::take_until(rest, '\n'));
+    std::string line{absl::StripAsciiWhitespace(untrimmed)};
     if (line.empty() || line.front() == '#')
       continue;
     // The line may hold a secret.
@@ -55,7 +50,7 @@ std::vector<std::string> read_headers_file(const std::string& path) {
       throw tool_error{"line " + std::to_string(number)
                          + " of --headers-file must be 'Name: value' in UTF-8",
                        tool_error::kind::usage};
-    result.emplace_back(line);
+    result.push_back(std::move(line));
   }
   return result;
 }
@@ -85,14 +80,14 @@ function_client::function_client(const trigger_arguments& given,
 
 void function_client::set_headers(const std::vector<std::string>& lines) {
   request_.headers = lines;
-  auto add_default = [this, &lines](const std::string& name,
-                                    const char* value) {
-    auto has_name = [&name](const std::string& line) {
-      return core::lower(line.substr(0, line.find(':'))) == core::lower(name);
-    };
-    if (std::none_of(lines.begin(), lines.end(), has_name))
-      request_.headers.push_back(name + ": " + value);
-  };
+  auto add_default
+    = [this, &lines](const std::string& name, const char* value) {
+        auto has_name = [&name](const std::string& line) {
+          return absl::StartsWithIgnoreCase(line, name + ':');
+        };
+        if (std::none_of(lines.begin(), lines.end(), has_name))
+          request_.headers.push_back(name + ": " + value);
+      };
   add_default("Content-Type", "application/json");
   add_default("User-Agent", "covey-trigger");
   // Some servers never answer "Expect: 100-continue".

@@ -1,5 +1,6 @@
 #include "covey/messages/network/digest.hpp"
 
+#include <absl/strings/escaping.h>
 #include <array>
 #include <memory>
 #include <openssl/crypto.h>
@@ -12,12 +13,8 @@ std::string sha1(const std::string& text) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> bytes{};
   EVP_Digest(text.data(), text.size(), bytes.data(), nullptr, EVP_sha1(),
              nullptr);
-  std::string result;
-  for (auto byte : bytes) {
-    result += "0123456789abcdef"[byte >> 4];
-    result += "0123456789abcdef"[byte & 15];
-  }
-  return result;
+  return absl::BytesToHexString(
+    {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 std::pair<std::string, std::string> md5_and_sha256(std::FILE* file) {

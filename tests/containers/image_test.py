@@ -34,7 +34,7 @@ class ImageTest(ContainerTest):
         root = runtime().root
         trusted = ssl.create_default_context(cafile=root / "etc/ssl/certs/ca-certificates.crt")
         self.assertIn("Amazon Root CA 1", str(trusted.get_ca_certs()))
-        for package in "ca-certificates", "libcurl4*", "libpugixml*":
+        for package in "ca-certificates", "libcurl4*", "libpugixml*", "libabsl*", "libunistring*":
             self.assertTrue(list(root.glob(f"usr/share/doc/{package}/copyright")), package)
 
     def test_the_documented_single_node_serves_and_keeps_its_data(self) -> None:
