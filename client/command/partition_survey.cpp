@@ -3,8 +3,8 @@
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/table.hpp"
-#include "covey/client/common/unused_databases.hpp"
 #include "covey/messages/status/change_obstacles.hpp"
+#include "covey/messages/status/unused_database.hpp"
 
 #include <algorithm>
 #include <numeric>

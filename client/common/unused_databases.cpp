@@ -1,7 +1,7 @@
 #include "covey/client/common/unused_databases.hpp"
 
-#include "covey/core/base/text.hpp"
 #include "covey/messages/keyspace_fields.hpp"
+#include "covey/messages/status/unused_database.hpp"
 
 #include <algorithm>
 #include <set>
@@ -26,15 +26,10 @@ bool has_preset_options(const wire::KeyspaceStatus& ks,
     if (!is_usual)
       return false;
   }
-  return !ks.read_only() && ks.closing().empty();
+  return ks.closing().empty();
 }
 
 } // namespace
-
-int64_t database_number(const std::string& name) {
-  return name.rfind("db", 0) == 0 ? core::to_integer(name.substr(2)).value_or(0)
-                                  : 0;
-}
 
 std::vector<std::string> take_unused_databases(wire::StatusReply& status) {
   auto& all = *status.mutable_keyspaces();
@@ -42,10 +37,9 @@ std::vector<std::string> take_unused_databases(wire::StatusReply& status) {
     return ks.name() == "default";
   });
   std::set<int64_t> numbers;
+  // A description leaves these out, so it must be certain that nothing is lost.
   for (const auto& ks : all)
-    if (const auto& x = ks.usage();
-        first != all.end() && database_number(ks.name()) > 0 && x.complete()
-        && x.keys() == 0 && x.requests_per_second() == 0
+    if (first != all.end() && is_unused_database(ks) && ks.usage().complete()
         && has_preset_options(ks, *first))
       numbers.insert(database_number(ks.name()));
   std::vector<std::string> result;

@@ -9,9 +9,6 @@
 
 namespace covey::client {
 
-/// The N of "dbN", or 0.
-int64_t database_number(const std::string& name);
-
 /// Removes the keyspaces dbN that are empty, idle and as the preset makes them,
 /// if there are several. Returns their names, sorted by number.
 std::vector<std::string> take_unused_databases(wire::StatusReply& status);

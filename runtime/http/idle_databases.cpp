@@ -1,20 +1,13 @@
 #include "covey/runtime/http/idle_databases.hpp"
 
+#include "covey/messages/status/unused_database.hpp"
+
 #include <algorithm>
 #include <tuple>
 
 namespace covey::runtime {
 
 namespace {
-
-bool is_idle_database(const wire::KeyspaceStatus& x) {
-  const auto& name = x.name();
-  return name.size() > 2 && name.rfind("db", 0) == 0
-         && name.find_first_not_of("0123456789", 2) == std::string::npos
-         && x.partitions() != 0 && x.usage().keys() == 0
-         && x.usage().requests_per_second() == 0 && x.quota().max_mb() == 0
-         && x.quota().max_rate() == 0 && !x.read_only();
-}
 
 std::string count_text(const partition_count& x, const std::string& where) {
   return std::to_string(x.affected) + " of " + std::to_string(x.all) + " in "
@@ -26,7 +19,7 @@ std::string count_text(const partition_count& x, const std::string& where) {
 std::vector<std::string> idle_databases(const wire::StatusReply& status) {
   std::vector<std::string> result;
   for (const auto& x : status.keyspaces())
-    if (is_idle_database(x))
+    if (is_unused_database(x))
       result.push_back(x.name());
   if (result.size() < 2)
     result.clear();
@@ -42,7 +35,7 @@ describe_counts(const wire::StatusReply& status,
         i != by_keyspace.end() && i->second.affected > 0)
       affected.push_back(&x);
   auto importance = [](const wire::KeyspaceStatus* x) {
-    return std::tuple{!is_idle_database(*x), x->name() == "default",
+    return std::tuple{!is_unused_database(*x), x->name() == "default",
                       x->usage().requests_per_second(), x->usage().bytes()};
   };
   std::stable_sort(affected.begin(), affected.end(),
@@ -51,13 +44,13 @@ describe_counts(const wire::StatusReply& status,
                    });
   auto idle
     = std::count_if(affected.begin(), affected.end(), [](const auto* x) {
-        return is_idle_database(*x);
+        return is_unused_database(*x);
       });
   std::vector<std::string> result;
   partition_count of_idle;
   for (const auto* x : affected) {
     const auto& own = by_keyspace.at(x->name());
-    if (idle > 1 && is_idle_database(*x)) {
+    if (idle > 1 && is_unused_database(*x)) {
       of_idle.affected += own.affected;
       of_idle.all += own.all;
     } else {
