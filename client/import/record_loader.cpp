@@ -18,13 +18,13 @@ constexpr size_t max_bytes_per_part = 4 << 20;
 
 record_loader::record_loader(client& kv, request_options how, import_mode mode,
                              size_t in_flight)
-  : kv_(kv), how_(with_long_timeout(std::move(how))),
-    takes_parts_(mode == import_mode::insert),
+  : how_(with_long_timeout(std::move(how))),
+    takes_parts_(mode == import_mode::insert), writer_(kv, how_, takes_parts_),
     importer_(kv, how_, mode, in_flight) {}
 
-std::string record_loader::refusal(const record_elements& x) {
-  return takes_parts_ ? expiry_check_.refusal(x.kind, x.items)
-                      : leaderless_refusal(x.kind, x.items);
+void record_loader::begin_key(std::string key) {
+  open_ = {};
+  writer_.begin(std::move(key));
 }
 
 void record_loader::remove(std::string key) {
@@ -40,7 +40,7 @@ void record_loader::add(backup_row row) {
     remove(std::move(row.key));
   } else if (!replaces && has_expired(row.record)) {
     expired_ += row.part == 0 || is_last_part(row.record) ? 1 : 0;
-    open_ = {};
+    begin_key({});
   } else if (row.part == 0) {
     add_whole(std::move(row.key), std::move(row.record));
   } else {
@@ -53,15 +53,15 @@ void record_loader::add_whole(std::string key, std::string record) {
   if (takes_parts_)
     record = without_entries(std::move(record), wall_clock_ms());
   auto elements = elements_of(record);
-  if (elements && !refusal(*elements).empty()) {
-    open_ = {std::move(key)};
+  if (elements && !writer_.refusal(elements->kind, elements->items).empty()) {
+    begin_key(std::move(key));
     return close_key(record);
   }
   if (!elements || !takes_parts_
       || (elements->items.size() <= max_elements_per_part
           && record.size() <= max_bytes_per_part))
     return importer_.put({std::move(key), std::move(record)});
-  open_ = {std::move(key)};
+  begin_key(std::move(key));
   core::collection_items part;
   size_t bytes = 0;
   for (const auto& item : elements->items) {
@@ -77,13 +77,12 @@ void record_loader::add_whole(std::string key, std::string record) {
 }
 
 void record_loader::add_part(backup_row row) {
-  if (row.key != open_.key)
-    open_ = {std::move(row.key)};
+  if (row.key != writer_.key())
+    begin_key(std::move(row.key));
   auto elements = elements_of(row.record);
-  if (row.part != ++open_.parts || !elements) {
-    open_.outcome.code = errc::bad_message;
-    open_.outcome.text = "some of its elements are missing from the backup";
-  }
+  if (row.part != ++open_.parts || !elements)
+    writer_.refuse(errc::bad_message,
+                   "some of its elements are missing from the backup");
   if (elements && elements->items.empty())
     close_key(row.record);
   else
@@ -91,37 +90,25 @@ void record_loader::add_part(backup_row row) {
 }
 
 void record_loader::take_part(std::string record) {
-  if (!open_.outcome.ok())
+  auto elements = elements_of(record).value_or(record_elements{});
+  writer_.check(elements.kind, elements.items);
+  if (!writer_.ok())
     return;
-  if (auto why = refusal(elements_of(record).value_or(record_elements{}));
-      !why.empty()) {
-    open_.outcome.code = errc::bad_message;
-    open_.outcome.text = std::move(why);
-    return;
-  }
   if (takes_parts_) {
     importer_.send_retries();
     if (how_.standby != 0 && !std::exchange(open_.is_cleared, true)) {
-      remove(open_.key);
+      remove(writer_.key());
       importer_.drain();
     }
-    auto how = how_;
-    how.request = kv_.new_request_id();
-    open_.outcome = with_retries(
-      [&] {
-        return kv_.restore_part(open_.key, record, how);
-      },
-      [](errc code) {
-        return is_transient(code) || code == errc::unknown_keyspace;
-      });
-    return;
+    // The keyspace may have just been created.
+    return writer_.write_part(record, [](errc code) {
+      return is_transient(code) || code == errc::unknown_keyspace;
+    });
   }
   open_.bytes += record.size();
   open_.records.push_back(std::move(record));
-  if (open_.bytes > highest_value_limit) {
-    open_.outcome.code = errc::value_too_large;
-    open_.outcome.text = too_large_for_leaderless;
-  }
+  if (open_.bytes > highest_value_limit)
+    writer_.refuse(errc::value_too_large, too_large_for_leaderless);
 }
 
 std::string record_loader::joined_parts() const {
@@ -135,11 +122,11 @@ std::string record_loader::joined_parts() const {
 
 void record_loader::close_key(const std::string& last_record) {
   take_part(last_record);
-  if (open_.outcome.ok() && !takes_parts_)
-    importer_.put({open_.key, joined_parts()});
+  if (writer_.ok() && !takes_parts_)
+    importer_.put({writer_.key(), joined_parts()});
   else
-    importer_.count_key(open_.key, open_.outcome);
-  open_ = {};
+    importer_.count_key(writer_.key(), writer_.outcome());
+  begin_key({});
 }
 
 void record_loader::finish() {

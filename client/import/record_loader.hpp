@@ -4,7 +4,7 @@
 
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/client/backup/row_file.hpp"
-#include "covey/client/import/field_expiry_check.hpp"
+#include "covey/client/import/collection_writer.hpp"
 #include "covey/client/import/importer.hpp"
 
 namespace covey::client {
@@ -40,11 +40,9 @@ public:
   }
 
 private:
-  /// The key whose parts are arriving.
+  /// Of the key whose parts are arriving, which is the writer's.
   struct open_key {
-    std::string key;
     uint32_t parts = 0;
-    result outcome{};
     /// Unless the target is linearizable: the parts so far, and their size.
     std::vector<std::string> records{};
     size_t bytes = 0;
@@ -52,8 +50,7 @@ private:
     bool is_cleared = false;
   };
 
-  /// Why the keyspace cannot hold these elements; empty if it can.
-  std::string refusal(const record_elements& x);
+  void begin_key(std::string key);
   void remove(std::string key);
   void add_whole(std::string key, std::string record);
   void add_part(backup_row row);
@@ -61,10 +58,9 @@ private:
   void close_key(const std::string& last_record);
   std::string joined_parts() const;
 
-  client& kv_;
   request_options how_;
   bool takes_parts_;
-  field_expiry_check expiry_check_{kv_, how_};
+  collection_writer writer_;
   importer importer_;
   open_key open_;
   uint64_t expired_ = 0;

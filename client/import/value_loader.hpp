@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/client/import/field_expiry_check.hpp"
+#include "covey/client/import/collection_writer.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/core/redis/rdb/file_reader.hpp"
 
@@ -31,28 +31,23 @@ public:
   }
 
 private:
-  /// The key whose parts are arriving.
+  /// Of the key whose parts are arriving, which is the writer's.
   struct open_key {
-    std::string name;
     uint64_t expires_at_ms = 0;
     /// Not zero once parts go to the keyspace. It tells them from those of an
     /// earlier import.
     core::request_id origin{};
     core::rdb::part_joiner joined{};
-    result outcome{};
   };
 
-  void refuse(errc code, std::string why);
   void join(core::rdb::value_part& part);
   void put_joined();
   void restore(core::value_kind kind, const core::collection_items& items);
-  result remove_key();
   void close_key();
 
   client& kv_;
-  request_options how_;
   bool is_linearizable_;
-  field_expiry_check expiry_check_{kv_, how_};
+  collection_writer writer_;
   importer importer_;
   /// Of the puts since the last `drain`.
   size_t weight_ = 0;
