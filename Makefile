@@ -148,8 +148,9 @@ cluster-stop: ## Stop the nodes started by make cluster DETACH=1
 	@scripts/cluster.sh stop
 
 .PHONY: certs
-certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
-	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))
+certs: build ## Create a CA and TLS certificates for make cluster [CERTS=data/certs CLIENTS=alice]
+	@build/release/covey certs $(or $(CERTS),data/certs) $(addprefix --client=,$(or $(CLIENTS),client)) \
+	  $(or $(NODES),n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103)
 
 ### Development
 

@@ -38,7 +38,6 @@ SHARED_FILES = {
         "configs/cluster.conf",
         "configs/haproxy.cfg",
         "configs/monitoring/*",
-        "scripts/make-certs.sh",
     ],
     "scaling": ["configs/scaling/*.sh"],
     "kubernetes": ["configs/kubernetes/*.yaml"],

@@ -6,7 +6,7 @@
 #
 # Data goes to $COVEY_DATA/n1 to n3 (./data, ./data/all for `run`, or ./data/redis and so on),
 # process ids and logs to $COVEY_DATA/run.
-# With $COVEY_CERTS, a folder of scripts/make-certs.sh, they speak
+# With $COVEY_CERTS, a folder of `make certs`, they speak
 # TLS. foreground stops the nodes at Ctrl-C. A node that does not stop
 # within $COVEY_STOP_SECONDS (60 if unset) is killed.
 set -euo pipefail

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Makes good and bad certificates for tests.
+# Adds bad and unusual certificates to the good ones of a test.
 #
 # usage: tests/certificates.sh FOLDER
 #
-# FOLDER gets what scripts/make-certs.sh makes for n1 to n3 and clients, and
-#   foreign/        the same of another CA
+# FOLDER has a CA with certificates for n1 to n3 and client, and in foreign/ the same of another CA.
+# It gets:
 #   expired.crt, early.crt, self.crt   for the key of n1
 #   both.crt        both CAs
 #   encrypted.key   the key of n1 with a passphrase
@@ -17,11 +17,7 @@
 #   old-ca.crt      an expired CA; by-old-ca.crt (for the key of n1); rotated.crt has it and ca.crt
 #   garbage         neither certificate nor key
 set -euo pipefail
-make_certs=$(cd "$(dirname "$0")/.." && pwd)/scripts/make-certs.sh
-folder=$1
-"$make_certs" "$folder" >/dev/null
-"$make_certs" "$folder/foreign" >/dev/null
-cd "$folder"
+cd "$1"
 exec 2>openssl.log
 
 request() { openssl req -new -key "$1.key" -subj "/CN=$1"; }

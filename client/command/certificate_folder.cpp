@@ -187,15 +187,9 @@ std::string certificate_folder::switch_authority() const {
   network::pem_pair next;
   if (auto error = read_next(next); !error.empty())
     return error;
-  auto at = trusted.find(next.certificate);
   if (!network::is_signed_by(next.certificate, trusted))
     return too_early;
-  // Earlier releases and scripts/make-certs.sh sign with the first certificate.
-  if (at != std::string::npos)
-    trusted.erase(at, next.certificate.size());
-  auto error = write_public("ca.crt", next.certificate + trusted);
-  if (error.empty())
-    error = write_secret("ca.key", next.key);
+  auto error = write_secret("ca.key", next.key);
   if (std::error_code ignored; error.empty())
     std::filesystem::remove(path_of(next_authority_file), ignored);
   return error;

@@ -1,4 +1,4 @@
-// Creates the certificates of a private CA, as scripts/make-certs.sh does.
+// Creates the certificates of a private CA.
 
 #pragma once
 

@@ -3,7 +3,6 @@
 import json
 import pathlib
 import shutil
-import subprocess
 import tempfile
 from typing import Any
 
@@ -11,7 +10,6 @@ import checkout  # noqa: F401
 from faults import LOAD
 from tests.harness.cluster import COVEY, PROMPT_STOP_SECONDS, Certificates, Cluster, run_program
 from tests.harness.node import Node
-from tests.harness.programs import ROOT
 from wide_area import Place, WideArea
 
 PORT = 7101
@@ -21,13 +19,6 @@ DELAYS_MS = {("dc1", "dc2"): 20, ("dc1", "dc3"): 40, ("dc2", "dc3"): 75}
 CENTRES = "dc1", "dc2", "dc3"
 # The keyspaces in the order of their Redis database numbers.
 DATABASES = "merged", "ranked", "spread"
-
-
-class OwnCertificates(Certificates):
-    def __init__(self, names: list[str]) -> None:
-        self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-certs-"))
-        script = ROOT / "scripts/make-certs.sh"
-        subprocess.run([script, self.home, *names], stdout=subprocess.DEVNULL, check=True)
 
 
 class FarNode(Node):
@@ -51,7 +42,7 @@ class FarCluster(Cluster):
         names = [f"n{i}" for i in range(1, len(CENTRES) * each + 1)]
         self.lines_home = pathlib.Path(tempfile.mkdtemp(prefix="covey-lines-"))
         self.area = WideArea(each, DELAYS_MS, self.lines_home)
-        self.certificates = OwnCertificates(names)
+        self.certificates = Certificates(only_good=True, nodes=names)
         self.each = each
         self.node_type = self.make_node
         replication = ",".join(f"{x}:{each}" for x in CENTRES)

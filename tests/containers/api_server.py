@@ -9,7 +9,7 @@ from typing import Any
 
 from kubelet import ACCOUNT_PATH, Cluster
 from runtime import runtime
-from support import SOURCE, TOOLS, run, wait_until
+from support import COVEY, TOOLS, run, wait_until
 
 PORT = 6443
 AVAILABLE = all((TOOLS / x).exists() for x in ("etcd", "helm", "kube-apiserver", "kubectl"))
@@ -20,7 +20,7 @@ class ApiServer:
         self.namespace = namespace
         self.home = home = runtime().directory()
         token = secrets.token_hex()
-        run(SOURCE / "scripts/make-certs.sh", home, "api", "--host", "kubernetes.default.svc")
+        run(COVEY, "certs", home, "api=kubernetes.default.svc", "--client=client")
         (home / "tokens").write_text(f"{token},admin,1,system:masters\n")
         server = {"server": f"https://127.0.0.1:{PORT}", "certificate-authority": "ca.crt"}
         context = {"cluster": "test", "user": "admin", "namespace": namespace}
@@ -46,7 +46,7 @@ class ApiServer:
                 "--token-auth-file=tokens",
                 "--authorization-mode=RBAC",
                 "--service-account-issuer=https://kubernetes.default.svc",
-                "--service-account-key-file=client.key",
+                "--service-account-key-file=client.crt",
                 "--service-account-signing-key-file=client.key",
                 "--service-cluster-ip-range=198.51.100.0/24",
                 # Without controllers, nothing would remove this plugin's finalizer from claims.

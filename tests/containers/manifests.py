@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 from runtime import runtime
-from support import SOURCE, TOOLS, run
+from support import COVEY, SOURCE, TOOLS, run
 
 CHART = SOURCE / "configs/helm/covey"
 ARCHIVER = {"enabled": True, "location": "s3://backups/a", "endpoint": "https://127.0.0.1:9000"}
@@ -34,9 +34,9 @@ class Manifests:
     def __init__(self, objects: list[Any]) -> None:
         self.objects = objects
         home = runtime().directory()
-        script, *arguments = command_in_guide("scripts/make-certs.sh")
-        run(SOURCE / script, *arguments, cwd=home)
-        self.certs = home / arguments[0]
+        _, _, folder, *arguments = command_in_guide("covey certs")
+        run(COVEY, "certs", folder, *arguments, cwd=home)
+        self.certs = home / folder
         self.secrets: dict[str, dict[str, str]] = {}
 
     def find(self, kind: str, name: str) -> Any:

@@ -10,6 +10,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.harness import skips  # noqa: E402, F401  the tests take it from here
+from tests.harness.programs import COVEY  # noqa: E402, F401  likewise
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 ARTIFACTS = pathlib.Path(os.environ.get("COVEY_ARTIFACTS", SOURCE / "build/artifacts")).resolve()

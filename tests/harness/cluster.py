@@ -40,13 +40,23 @@ QUICK_PURGE = {
 }
 
 
-class Certificates:
-    """What tests/certificates.sh makes, in a temporary directory; or only the good ones."""
+def issue_certificates(folder, nodes):
+    """Leaves only a CA, and the certificates and keys of the nodes and of `client`."""
+    command = [COVEY, "certs", folder, "--client=client", *(f"{x}={x}" for x in nodes)]
+    subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
+    for name in "admin.crt", "admin.key", "hosts", "nodes":
+        (folder / name).unlink()
 
-    def __init__(self, only_good: bool = False):
+
+class Certificates:
+    """The files that tests/certificates.sh lists, or only the good ones, in a temporary folder."""
+
+    def __init__(self, only_good: bool = False, nodes=("n1", "n2", "n3")):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-certs-"))
-        script = ROOT / ("scripts/make-certs.sh" if only_good else "tests/certificates.sh")
-        subprocess.run([script, self.home], stdout=subprocess.DEVNULL, check=True)
+        issue_certificates(self.home, nodes)
+        if not only_good:
+            issue_certificates(self.home / "foreign", nodes)
+            subprocess.run([ROOT / "tests/certificates.sh", self.home], check=True)
 
     def path(self, name):
         return str(self.home / name)

@@ -1,13 +1,16 @@
-// Certificates for tests, good and bad: tests/certificates.sh makes them.
+// Certificates for tests, good and bad.
 
 #pragma once
 
+#include "covey/messages/network/issuing.hpp"
 #include "covey/messages/network/tls_files.hpp"
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace covey::test {
 
@@ -38,10 +41,36 @@ private:
   std::filesystem::path path_;
 };
 
-/// What tests/certificates.sh makes, in a second or more: once for all tests.
+/// Writes ca.crt and ca.key of a new CA, and NAME.crt and NAME.key for each
+/// name.
+inline void issue_certificates(const std::filesystem::path& folder,
+                               const std::vector<std::string>& nodes,
+                               const std::vector<std::string>& clients) {
+  auto save = [&folder](const std::string& name,
+                        const std::optional<network::pem_pair>& x) {
+    if (!x)
+      throw std::runtime_error("cannot issue the certificate " + name);
+    std::ofstream{folder / (name + ".crt")} << x->certificate;
+    std::ofstream{folder / (name + ".key")} << x->key;
+    std::filesystem::permissions(folder / (name + ".key"),
+                                 std::filesystem::perms{0600});
+    return *x;
+  };
+  std::filesystem::create_directories(folder);
+  auto authority = save("ca", network::create_authority("covey private CA"));
+  for (const auto& name : nodes)
+    save(name, network::issue_certificate(authority, name, {name}));
+  for (const auto& name : clients)
+    save(name, network::issue_certificate(authority, name, {}));
+}
+
+/// The files that tests/certificates.sh lists. They take a second or more, so
+/// all tests share them.
 inline const std::filesystem::path& made_certificates() {
   static const certificate_folder folder;
   static const bool made = [] {
+    for (const auto& path : {folder.path(), folder.path() / "foreign"})
+      issue_certificates(path, {"n1", "n2", "n3"}, {"client"});
     auto script = std::filesystem::path{COVEY_SOURCE_FOLDER} / "tests"
                   / "certificates.sh";
     return std::system((script.string() + " " + folder.path().string()).c_str())

@@ -13,12 +13,7 @@ namespace covey::test {
 secured_node::secured_node(const std::vector<std::string>& clients)
   : port(free_port()) {
   spdlog::set_level(spdlog::level::off);
-  std::string command = COVEY_SOURCE_FOLDER "/scripts/make-certs.sh";
-  for (const auto& name : clients)
-    command += " --client " + name;
-  command += " " + folder_.path().string() + " n1 >/dev/null";
-  if (std::system(command.c_str()) != 0)
-    throw std::runtime_error{"make-certs.sh failed"};
+  issue_certificates(folder_.path(), {"n1"}, clients);
   runtime::node_config config;
   config.epoch.id = {1, 1};
   config.epoch.cluster = "test";

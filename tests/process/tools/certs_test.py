@@ -2,12 +2,11 @@
 
 import pathlib
 import re
-import subprocess
 import tempfile
 import unittest
 
 from tests.harness.cluster import ProcessTest
-from tests.harness.programs import COVEY, ROOT, USAGE, run_program
+from tests.harness.programs import COVEY, USAGE, run_program
 
 LOOPBACK = {"localhost", "127.0.0.1", "0:0:0:0:0:0:0:1"}
 
@@ -30,8 +29,8 @@ class CertsTest(ProcessTest):
         text = self.show(f"{name}.crt", "-ext", "subjectAltName")
         return set(re.findall(r"(?:DNS|IP Address):([^,\s]+)", text)) - LOOPBACK - {name}
 
-    def is_trusted(self, name, authorities):
-        command = ["openssl", "verify", "-x509_strict", "-CAfile", "/dev/stdin"]
+    def is_trusted(self, name, authorities, *checks):
+        command = ["openssl", "verify", "-x509_strict", "-CAfile", "/dev/stdin", *checks]
         return run_program([*command, self.folder / f"{name}.crt"], authorities).code == 0
 
     def files(self):
@@ -59,10 +58,27 @@ class CertsTest(ProcessTest):
         self.assertEqual(self.hosts("n2"), {"10.0.0.2", "lb.test", "two.test"})
         self.assertEqual(self.hosts("n3"), {"10.0.0.3", "lb.test"})
 
-    def test_a_folder_of_the_script_can_be_renewed(self):
+    def test_only_a_node_is_a_server_and_only_under_its_own_names(self):
+        self.certs("n1=10.0.0.1", "n2=10.0.0.2", "--host", "*.db.test", "--client", "alice")
+        authority = self.files()["ca.crt"]
+        for name, check, is_valid in [
+            ("n1", "-purpose sslserver -verify_hostname n1", True),
+            ("n1", "-verify_hostname localhost -verify_ip 127.0.0.1", True),
+            ("n1", "-verify_hostname any.db.test", True),
+            ("n1", "-verify_hostname n2", False),
+            ("n1", "-verify_ip 10.0.0.2", False),
+            ("alice", "-purpose sslclient", True),
+            ("alice", "-purpose sslserver", False),
+        ]:
+            self.assertEqual(self.is_trusted(name, authority, *check.split()), is_valid, check)
+
+    def test_a_folder_without_lists_and_with_a_traditional_key_can_be_renewed(self):
         hosts = ["--host", "*.covey.test", "--host", "n1=fd00::1"]
-        script = ROOT / "scripts/make-certs.sh"
-        subprocess.run([script, *hosts, self.folder], stdout=subprocess.DEVNULL, check=True)
+        self.certs("n1=n1", "n2=n2", "--client", "client", *hosts)
+        for name in "nodes", "hosts":
+            (self.folder / name).unlink()
+        key = self.folder / "ca.key"
+        key.write_bytes(self.done(run_program(["openssl", "pkey", "-traditional", "-in", key])))
         before = [self.hosts(x) for x in ("n1", "n2")]
         self.assertEqual(self.certs("--renew").count(" certificate "), 4)
         self.assertEqual([self.hosts(x) for x in ("n1", "n2")], before)
