@@ -8,7 +8,7 @@
 #include "covey/runtime/startup/stored_epoch.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/set_aside.hpp"
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger/options.hpp"
 
 #include <spdlog/spdlog.h>
 

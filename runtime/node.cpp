@@ -28,10 +28,10 @@
 #include "covey/runtime/warning_sink.hpp"
 #include "covey/runtime/wiring.hpp"
 #include "covey/runtime/workers/native_port.hpp"
-#include "covey/storage/data_directory.hpp"
 #include "covey/storage/keyspace_guard.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/storage/set_aside.hpp"
+#include "covey/storage/store/data_directory.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/scoped_actor.hpp>

@@ -10,7 +10,7 @@
 #include "covey/messages/ini/config_value.hpp"
 #include "covey/messages/network/tls_options.hpp"
 #include "covey/runtime/logging.hpp"
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger/options.hpp"
 
 #include <chrono>
 #include <cstdint>

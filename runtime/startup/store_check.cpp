@@ -9,8 +9,9 @@
 #include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/layout.hpp"
-#include "covey/storage/reshard/reshard.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/migration/reshard.hpp"
+#include "covey/storage/store/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/runtime/config/config.hpp"
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/wiredtiger/options.hpp"
 
 #include <string>
 

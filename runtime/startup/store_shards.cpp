@@ -2,9 +2,9 @@
 
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/startup/store_check.hpp"
-#include "covey/storage/reshard/reshard.hpp"
-#include "covey/storage/reshard/store_swap.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/migration/reshard.hpp"
+#include "covey/storage/migration/store_swap.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 
 #include <spdlog/spdlog.h>
 

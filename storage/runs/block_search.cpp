@@ -1,7 +1,7 @@
 #include "covey/storage/runs/block_search.hpp"
 
 #include "covey/core/runs/packed_rows.hpp"
-#include "covey/storage/wiredtiger_blocks.hpp"
+#include "covey/storage/wiredtiger/blocks.hpp"
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/storage/runs/segment_damage.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
 
 #include <optional>
 #include <string>

@@ -5,7 +5,7 @@
 #include "covey/storage/runs/dead_rows.hpp"
 #include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/runs/run_table.hpp"
-#include "covey/storage/wiredtiger_session.hpp"
+#include "covey/storage/wiredtiger/session.hpp"
 
 #include <atomic>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "covey/storage/runs/merged_rows.hpp"
 
-#include "covey/storage/wiredtiger_blocks.hpp"
+#include "covey/storage/wiredtiger/blocks.hpp"
 
 #include <algorithm>
 #include <vector>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/storage/runs/shared_rows.hpp"
-#include "covey/storage/wiredtiger_session.hpp"
+#include "covey/storage/wiredtiger/session.hpp"
 
 #include <functional>
 #include <memory>

@@ -3,8 +3,8 @@
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/runs/merged_rows.hpp"
 #include "covey/storage/runs/row_session.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_statistics.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/statistics.hpp"
 
 #include <algorithm>
 #include <chrono>

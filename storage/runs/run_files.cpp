@@ -1,9 +1,9 @@
 #include "covey/storage/runs/run_files.hpp"
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
-#include "covey/storage/wiredtiger_metadata.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
+#include "covey/storage/wiredtiger/metadata.hpp"
 
 #include <algorithm>
 #include <chrono>

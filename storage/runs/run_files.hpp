@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger/connection.hpp"
 
 #include <wiredtiger.h>
 

@@ -3,7 +3,7 @@
 #include "covey/core/runs/compaction_policy.hpp"
 #include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/storage/runs/segment_writer.hpp"
-#include "covey/storage/wiredtiger_session.hpp"
+#include "covey/storage/wiredtiger/session.hpp"
 
 #include <memory>
 #include <optional>

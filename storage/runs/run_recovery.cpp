@@ -2,9 +2,9 @@
 
 #include "covey/storage/layout.hpp"
 #include "covey/storage/runs/run_files.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
-#include "covey/storage/wiredtiger_statistics.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
+#include "covey/storage/wiredtiger/statistics.hpp"
 
 #include <algorithm>
 #include <set>

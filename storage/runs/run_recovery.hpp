@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/storage/runs/table_view.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
-#include "covey/storage/wiredtiger_session.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
+#include "covey/storage/wiredtiger/session.hpp"
 
 namespace covey::storage {
 

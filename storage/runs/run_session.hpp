@@ -4,7 +4,7 @@
 
 #include "covey/storage/runs/fetched_rows.hpp"
 #include "covey/storage/runs/run_table.hpp"
-#include "covey/storage/wiredtiger_session.hpp"
+#include "covey/storage/wiredtiger/session.hpp"
 
 #include <deque>
 #include <memory>

@@ -2,7 +2,7 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/storage/runs/run_session.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
 
 #include <algorithm>
 

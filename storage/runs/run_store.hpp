@@ -10,7 +10,7 @@
 #include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/runs/table_erasure.hpp"
 #include "covey/storage/runs/table_watch.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 
 #include <deque>
 #include <memory>

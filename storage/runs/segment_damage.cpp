@@ -1,6 +1,6 @@
 #include "covey/storage/runs/segment_damage.hpp"
 
-#include "covey/storage/wiredtiger_blocks.hpp"
+#include "covey/storage/wiredtiger/blocks.hpp"
 
 #include <algorithm>
 

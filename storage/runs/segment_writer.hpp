@@ -5,9 +5,9 @@
 #include "covey/core/runs/key_digest.hpp"
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
-#include "covey/storage/wiredtiger_engine.hpp"
-#include "covey/storage/wiredtiger_file_creator.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
+#include "covey/storage/wiredtiger/file_creator.hpp"
+#include "covey/storage/wiredtiger/options.hpp"
 
 #include <optional>
 #include <string>

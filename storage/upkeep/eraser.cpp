@@ -1,8 +1,8 @@
 #include "covey/storage/upkeep/eraser.hpp"
 
 #include "covey/storage/upkeep/free_block_wiper.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
 
 #include <algorithm>
 #include <cerrno>

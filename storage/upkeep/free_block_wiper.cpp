@@ -1,8 +1,8 @@
 #include "covey/storage/upkeep/free_block_wiper.hpp"
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_metadata.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/metadata.hpp"
 
 #include <algorithm>
 #include <cerrno>

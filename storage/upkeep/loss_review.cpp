@@ -3,7 +3,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/storage/runs/merged_rows.hpp"
 #include "covey/storage/runs/run_files.hpp"
-#include "covey/storage/wiredtiger_blocks.hpp"
+#include "covey/storage/wiredtiger/blocks.hpp"
 
 #include <algorithm>
 #include <utility>

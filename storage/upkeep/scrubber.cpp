@@ -1,8 +1,8 @@
 #include "covey/storage/upkeep/scrubber.hpp"
 
 #include "covey/core/runs/upkeep_schedule.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
-#include "covey/storage/wiredtiger_statistics.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/statistics.hpp"
 
 #include <algorithm>
 #include <utility>

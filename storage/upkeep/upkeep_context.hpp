@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/storage/runs/run_store.hpp"
-#include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger/connection.hpp"
 
 #include <functional>
 #include <vector>

@@ -5,7 +5,7 @@
 
 #include "covey/storage/set_aside.hpp"
 #include "covey/storage/upkeep/upkeep_record.hpp"
-#include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger/connection.hpp"
 #include "covey/tests/storage/file_ids.hpp"
 #include "covey/tests/storage/row_store_fixture.hpp"
 

@@ -1,9 +1,9 @@
 #define CAF_SUITE storage.data_directory
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/storage/data_directory.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/store/data_directory.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/storage/engine.hpp"
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/store/wiredtiger_engine.hpp"
 #include "covey/tests/storage/memory_engine.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 

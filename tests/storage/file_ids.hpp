@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/base/check.hpp"
-#include "covey/storage/wiredtiger_metadata.hpp"
+#include "covey/storage/wiredtiger/metadata.hpp"
 
 #include <algorithm>
 #include <map>

@@ -3,8 +3,8 @@
 #define CAF_SUITE storage.log_gap
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/wiredtiger_connection.hpp"
-#include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger/connection.hpp"
+#include "covey/storage/wiredtiger/cursor.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 
 #include <caf/test/unit_test.hpp>

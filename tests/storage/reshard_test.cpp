@@ -5,9 +5,9 @@
 #include "covey/core/leaderless/records/forgotten_requests.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/reshard/reshard.hpp"
-#include "covey/storage/reshard/store_swap.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/migration/reshard.hpp"
+#include "covey/storage/migration/store_swap.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 #include "covey/tests/storage/sample_store.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 

@@ -6,7 +6,7 @@
 #include "covey/core/runs/empty_ranges.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
 #include <chrono>

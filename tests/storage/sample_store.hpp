@@ -6,8 +6,8 @@
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/leaderless/repair/hint.hpp"
-#include "covey/storage/data_directory.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/store/data_directory.hpp"
 
 #include <map>
 #include <string>

@@ -3,7 +3,7 @@
 #define CAF_SUITE storage.sorted_runs
 
 #include "covey/storage/layout.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
 #include <atomic>

@@ -176,7 +176,7 @@ allow bench    '(bench|client|messages|core|storage|actors|runtime)/|'"$api" ''
 grep -HnE '^#include "' bench/*.?pp | grep -vE "#include \"covey/((bench|client|messages|core)/|$api)" && bad=1
 
 # Within storage, only the WiredTiger engine and its parts know that API.
-grep -rlE '#include <wiredtiger' storage | grep -vE '^storage/(wiredtiger|runs/|tree_shrinker)' && bad=1
+grep -rlE '#include <wiredtiger' storage | grep -vE '^storage/(wiredtiger|runs)/' && bad=1
 
 # Planted bugs are compiled out only if source files test for them with is_planted.
 product='core storage messages actors runtime client'

@@ -2,7 +2,7 @@
 
 #define CAF_SUITE actors.storage_shard_trees_load
 
-#include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/storage/store/wiredtiger_engine.hpp"
 #include "covey/tests/actors/storage/slots_fixture.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/storage/data_directory.hpp"
+#include "covey/storage/store/data_directory.hpp"
 #include "covey/tests/storage/crash/workload.hpp"
 
 #include <string>

@@ -2,7 +2,7 @@
 // another moment, and every row is checked. See `usage` for the modes.
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
 #include "covey/tests/storage/crash/checker.hpp"
 #include "covey/tests/storage/crash/model_disk.hpp"
 #include "covey/tests/storage/crash/writer.hpp"

@@ -3,9 +3,9 @@
 // kill -9 and after a power loss, the old or the new store must be complete.
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/reshard/reshard.hpp"
-#include "covey/storage/reshard/store_swap.hpp"
-#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/migration/reshard.hpp"
+#include "covey/storage/migration/store_swap.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 #include "covey/tests/storage/crash/crash_point.h"
 #include "covey/tests/storage/crash/model_disk.hpp"
 #include "covey/tests/storage/sample_store.hpp"

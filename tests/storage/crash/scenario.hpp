@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/storage/data_directory.hpp"
+#include "covey/storage/store/data_directory.hpp"
 
 #include <optional>
 #include <string>

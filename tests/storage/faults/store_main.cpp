@@ -2,10 +2,10 @@
 // command a line, and answers each with one line: the hands of fault_case.py.
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/storage/data_directory.hpp"
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/layout.hpp"
-#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/store/data_directory.hpp"
+#include "covey/storage/wiredtiger/config.hpp"
 
 #include <chrono>
 #include <cstdio>
