@@ -250,12 +250,8 @@ test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 c
 	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-extended test-slow JOBS=$(JOBS)'
 
 .PHONY: test-upgrades
-test-upgrades: setup-all build ## Test a rolling upgrade from every release
-	@cmake --build --preset release -j $(JOBS) --target covey_fault
+test-upgrades: setup-all build ## Test the command and backups beside nodes of earlier releases
 	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_test
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.conversion_test
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.regions.region_upgrade_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.error_text_test
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_backup_test
 

@@ -13,6 +13,7 @@
 #include "covey/runtime/startup/settling.hpp"
 #include "covey/runtime/startup/spare_ports.hpp"
 #include "covey/runtime/startup/store_check.hpp"
+#include "covey/runtime/startup/stored_version.hpp"
 #include "covey/runtime/startup/welcome.hpp"
 #include "covey/runtime/systemd_watchdog.hpp"
 #include "covey/storage/failure.hpp"
@@ -269,6 +270,8 @@ int run(covey::runtime::node_config config, char** arguments) {
                 + ", but coveyd needs at least "
                 + std::to_string(min_descriptors)
                 + ": raise the limit (ulimit -n)");
+  if (auto error = covey::runtime::check_version(config); !error.empty())
+    return fail(error);
   auto loop = std::make_shared<covey::runtime::loop_monitor>();
   covey::runtime::systemd_watchdog watchdog{loop};
   covey::runtime::allocator_watch allocator{config.memory_request.limit_mb

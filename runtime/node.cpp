@@ -454,22 +454,18 @@ node::start(const node_config& config, node_events events,
                   "certificates: {}",
                   problem);
   });
-  if (!x->open_http(error) || !settle_shards(x->config, failures, error))
+  auto stored
+    = x->open_http(error) ? load_version(x->config, error) : std::nullopt;
+  if (!stored || !settle_shards(x->config, failures, error))
     return nullptr;
   auto options = directory_options_of(x->config);
   options.engine.failures = failures;
   options.now_s = x->origin.time_for_run(options.now_s);
-  x->directory = storage::data_directory::open(options, error);
+  x->directory = open_store(x->config, options, error);
   if (!x->directory)
     return nullptr;
   x->origin.start(x->directory->run(), x->directory->flushed_commits());
-  auto stored
-    = load_version(config.node.data_directory, x->directory->previous_run(),
-                   x->directory->run(), error);
-  if (!stored) {
-    x->directory->close();
-    return nullptr;
-  }
+  note_run(config.node.data_directory, *stored, x->directory->run());
   auto was_removed = false;
   x->first_epoch
     = stored_epoch(x->directory->engine(), config, error, &was_removed);

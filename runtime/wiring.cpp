@@ -144,12 +144,8 @@ public:
     auto config = seeded(options_.shard);
     config.shard = shard;
     auto worker = workers_->of_shard(shard);
-    shards_[shard] = options_.detached_shards
-                       ? sys_.spawn<caf::detached>(storage_shard, config,
-                                                   workers_->context(worker),
-                                                   flusher_, readers_[shard])
-                       : workers_->spawn(worker, storage_shard, config,
-                                         flusher_, readers_[shard]);
+    shards_[shard] = workers_->spawn(worker, storage_shard, config, flusher_,
+                                     readers_[shard]);
     servers_.replicas[shard] = shards_[shard];
     return shards_[shard];
   }

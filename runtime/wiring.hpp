@@ -62,7 +62,6 @@ struct wiring_options {
   ticker_config ticker;
   bool detached_flusher = true;
   bool detached_readers = true;
-  bool detached_shards = false;
   /// Source of all seeds.
   uint64_t seed = 0;
   /// By worker. Empty without a middleman.

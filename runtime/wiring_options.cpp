@@ -167,7 +167,6 @@ wiring_options wiring_of(const node_config& config) {
     limits.bytes_held = std::max<size_t>(bytes / 2, 2 * limits.bytes_returned);
     limits.bytes_written = std::min(limits.bytes_written, limits.bytes_held);
   }
-  partitions.splits_strings = config.storage.split_strings;
   partitions.execution.work.cpu_us = thread_cpu_us;
   // The memtables together, and the row cache, each get an eighth of the cache.
   auto eighth = (config.storage.cache_mb << 20) / 8;
@@ -183,7 +182,6 @@ wiring_options wiring_of(const node_config& config) {
     = std::max(partitions.execution.request_retention_ms,
                2 * millis(config.limits.max_timeout));
   out.key_readers = std::max(out.key_readers, 2 * config.runtime.workers);
-  out.detached_shards = config.storage.detached_shards;
   out.scaling.policy = policy_of(config.autoscale);
   out.scaling.every_ms = millis(config.autoscale.every);
   out.scaling.policy.farewell_s

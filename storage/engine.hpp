@@ -62,7 +62,7 @@ struct damaged_range {
 /// Tables of an engine: 0 to shards-1 hold records, `system_table` the rest.
 using table_id = uint32_t;
 inline constexpr table_id system_table = 0xffffffff;
-/// The Raft logs and the rows of linearizable keyspaces. They exist only after
+/// The Raft logs and the rows of linearizable keyspaces. Use them only after
 /// `engine::add_partition_tables`.
 inline constexpr table_id partition_log_table = 0xfffffffe;
 inline constexpr table_id partition_rows_table = 0xfffffffd;
@@ -222,12 +222,8 @@ public:
     return open_session();
   }
 
-  /// Whether that table may be converted to sorted runs. Release 0.4 cannot
-  /// open the store then. Initially false.
-  virtual void allow_rows_in_runs(bool) {}
-
-  /// Whether their rows can be read without waiting for the disk, as of about
-  /// a second ago. Cheap enough to call for every transaction.
+  /// Whether its rows can be read without waiting for the disk, as of about a
+  /// second ago. Cheap enough to call for every transaction.
   virtual bool partition_tables_are_cached() const {
     return true;
   }

@@ -45,6 +45,8 @@ failure judge(int code) {
 
 const char* to_string(failure_kind x) {
   switch (x) {
+    case failure_kind::old_layout:
+      return "old_layout";
     case failure_kind::mend:
       return "mend";
     case failure_kind::passing:

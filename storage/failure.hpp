@@ -18,6 +18,9 @@ enum class failure_kind : uint8_t {
   /// The disk itself proves that data is missing or damaged. Only then may the
   /// node leave it aside and have others refill it.
   damage,
+  /// The store has the layout of an earlier release. It opens after
+  /// `data_directory::rewrite`.
+  old_layout,
 };
 
 const char* to_string(failure_kind x);

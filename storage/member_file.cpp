@@ -84,11 +84,12 @@ std::optional<member_mark> read_member(const std::string& directory,
     error
       = path + " was written by a newer version of coveyd: run that version";
   else if (!result)
-    error = {failure_kind::damage,
-             path
-               + " is damaged (the store may be intact: if cluster.members "
-                 "still lists the current members, move only this file away; "
-                 "then check 'covey upgrade status')"};
+    error = {
+      failure_kind::damage,
+      path
+        + " is damaged (the store may be intact: if cluster.members "
+          "still lists the current members, move only this file away "
+          "and start once with --migrate; then check 'covey upgrade status')"};
   return result;
 }
 

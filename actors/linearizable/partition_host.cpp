@@ -306,8 +306,6 @@ void partition_host_state::tick() {
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
   features_ = features_of_all(*node_);
-  config_.engine->allow_rows_in_runs(
-    features_.has(core::feature::rows_in_runs));
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

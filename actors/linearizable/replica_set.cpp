@@ -81,8 +81,7 @@ core::host_context context_of(const core::placed_keyspace& ks,
   result.may_pack_collections
     = now.features.has(core::feature::packed_collections);
   result.may_expire_fields = now.features.has(core::feature::hash_field_expiry);
-  result.may_split_strings
-    = options.splits_strings && now.features.has(core::feature::string_pieces);
+  result.may_split_strings = now.features.has(core::feature::string_pieces);
   return result;
 }
 

@@ -22,8 +22,6 @@ struct replica_set_options {
   core::executor_options execution;
   core::operation_limits limits;
   applied_rows_options rows;
-  /// False keeps large strings in the format of release 0.3.
-  bool splits_strings = true;
   /// That many long operations of a host run at once.
   size_t long_operations = 2;
   /// That many large operations hold memory at once. The hosts of a node share

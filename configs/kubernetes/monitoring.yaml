@@ -136,16 +136,6 @@ spec:
         for: 2m
         labels:
           severity: page
-      - alert: CoveyConversionBlocked
-        annotations:
-          action: Add disk space or delete keys. The node's log says how much is needed.
-          runbook: docs/how-to/upgrading.md#from-040
-          summary: '{{ $labels.instance }} lacks the disk space to convert its linearizable
-            keyspaces to sorted runs'
-        expr: covey_engine_conversion_blocked > 0
-        for: 15m
-        labels:
-          severity: ticket
       - alert: CoveySlow
         annotations:
           action: The cause can be on another node. Run 'covey top --once' to find an

@@ -105,15 +105,6 @@ groups:
             the port's limit, which the node's log names.
           runbook: docs/how-to/troubleshoot.md#a-port-is-full
 
-      - alert: CoveyConversionBlocked
-        expr: covey_engine_conversion_blocked > 0
-        for: 15m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.instance }} lacks the disk space to convert its linearizable keyspaces to sorted runs"
-          action: Add disk space or delete keys. The node's log says how much is needed.
-          runbook: docs/how-to/upgrading.md#from-040
-
       # The threshold must be the bound of a bucket, such as 0.1 or 0.5. Between bounds, the quantile is a guess.
       - alert: CoveySlow
         expr: >-

@@ -55,7 +55,7 @@ std::optional<merge_plan> plan_merge(const manifest& x,
     = std::min(unfinished ? unfinished->first_input(x) : x.runs.size(),
                condition.readable_runs);
   if (!x.runs.empty() && free_runs == x.runs.size()
-      && (x.is_converting() || condition.merges_all
+      && (condition.merges_all
           || is_wasteful(condition.garbage.in_runs, x.bytes(), condition)))
     return merge_plan{0, x.runs.size(), false};
   if (unfinished
@@ -103,8 +103,7 @@ uint64_t merge_space(const manifest& x, uint64_t minimum_segment) {
   for (const auto& run : x.runs) {
     uint64_t largest = 0;
     for (const auto& segment : run.segments)
-      if (!segment.is_unconverted())
-        largest = std::max(largest, segment.file_bytes);
+      largest = std::max(largest, segment.file_bytes);
     result += largest;
   }
   return std::min(result, x.bytes());

@@ -100,7 +100,7 @@ bool is_valid(const manifest& x) {
 void check_change(const manifest& before, const manifest& after) {
   COVEY_CHECK(is_valid(after));
   COVEY_CHECK(after.first_log >= before.first_log);
-  COVEY_CHECK(before.is_converting() || !after.is_converting());
+  COVEY_CHECK(!after.is_converting());
   // Only a flush adds rows, and it retires their commit log.
   COVEY_CHECK(!before.runs.empty() || after.runs.empty()
               || after.first_log > before.first_log);
@@ -187,7 +187,6 @@ void replace_segment(manifest& x, uint64_t id,
   auto [run_index, index] = find_segment(x, id);
   auto run = x.runs.begin() + static_cast<ptrdiff_t>(run_index);
   auto old = run->segments.begin() + static_cast<ptrdiff_t>(index);
-  COVEY_CHECK(!old->is_unconverted());
   if (output) {
     COVEY_CHECK(output->first_key >= old->first_key
                 && output->last_key <= old->last_key);

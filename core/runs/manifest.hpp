@@ -14,8 +14,8 @@ namespace covey::core::runs {
 
 /// One immutable file of a run.
 struct segment_info {
-  /// Zero is the B-tree or LSM table of a store that is being converted. That
-  /// table may hold any key, so its first and last keys are empty.
+  /// Zero is the B-tree or LSM table of an old store, which only the migration
+  /// reads. That table may hold any key, so its first and last keys are empty.
   uint64_t id = 0;
   /// Of all rows, before compression.
   uint64_t bytes = 0;

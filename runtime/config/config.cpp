@@ -243,6 +243,7 @@ struct command_line {
   bool dump = false;
   bool verify = false;
   bool restored = false;
+  bool migrate = false;
   std::vector<override_argument> overrides;
   std::vector<std::string> errors;
 };
@@ -272,6 +273,8 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
       result.verify = true;
     } else if (x == "--restored") {
       result.restored = true;
+    } else if (x == "--migrate") {
+      result.migrate = true;
     } else if (x.size() < 3 || x.compare(0, 2, "--") != 0) {
       result.errors.push_back("command line: \"" + x
                               + "\" is not a valid option; see coveyd --help");
@@ -375,6 +378,7 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   parse_result result;
   result.config = std::move(input.draft.config);
   result.config->restored = line.restored;
+  result.config->migrate = line.migrate;
   result.verify = line.verify;
   return result;
 }

@@ -112,6 +112,9 @@ struct node_config {
   uint64_t configured_hash = 0;
   /// --restored: the data directory is a copy, and may lack recent writes.
   bool restored = false;
+  /// --migrate: all nodes were stopped, so data from before cluster version
+  /// 0.6.0 may be opened.
+  bool migrate = false;
   /// No setting names `redis.cluster-port`, so the node does without the port
   /// if it is taken.
   bool is_cluster_port_implied = false;

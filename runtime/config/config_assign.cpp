@@ -54,6 +54,8 @@ std::string wanted(const knob& k) {
 }
 
 std::string check(const knob& k, const knob_value& x) {
+  if (k.is_retired && (!has_type(k, x) || to_string(x) != default_text(k)))
+    return "is no longer supported; remove the setting";
   if (!has_type(k, x))
     return "is " + kind_of(x) + "; " + wanted(k);
   if (k.type == knob_type::number) {
@@ -79,6 +81,8 @@ std::string default_text(const knob& x) {
 }
 
 std::string range_text(const knob& x) {
+  if (x.is_retired)
+    return "only the default";
   switch (x.type) {
     case knob_type::number: {
       auto range = std::to_string(x.min) + " to " + std::to_string(x.max);

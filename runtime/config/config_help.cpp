@@ -32,6 +32,9 @@ usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
   --restored             Start from a copy of the data directory. The node gets
                          a new Raft voter ID, and serves no reads until it is
                          repaired. Use it only for the first such start.
+  --migrate              Open data of a release before 0.6.0, or of an
+                         unfinished upgrade to 0.6.0. Stop all nodes first. No
+                         release before 0.6.0 can open the data afterwards.
   --reference=NAME       Print a reference, then exit. NAME is settings,
                          metrics, redis-commands, dynamodb-operations or
                          memcached-commands (Markdown), or

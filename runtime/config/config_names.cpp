@@ -59,8 +59,9 @@ std::string unknown_key(const std::string& section, const std::string& key) {
 }
 
 std::string unknown_flag(const std::string& name) {
-  text_list names{"config-file", "dump-config", "preset",  "reference",
-                  "restored",    "verify",      "version", "help"};
+  text_list names{"config-file", "dump-config", "preset",
+                  "reference",   "restored",    "migrate",
+                  "verify",      "version",     "help"};
   for (auto& k : schema())
     names.push_back(full_name(k));
   auto best = nearest(name, names);

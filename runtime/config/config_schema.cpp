@@ -48,6 +48,12 @@ knob expert(knob setting) {
   return setting;
 }
 
+knob retired() {
+  auto setting = expert({});
+  setting.is_retired = true;
+  return setting;
+}
+
 } // namespace accepted_values
 
 /// How a member of type T is written in a file. Durations are plain numbers.

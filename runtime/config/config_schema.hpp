@@ -57,6 +57,8 @@ struct knob {
   bool is_live = false;
   /// No guide needs it, so the references list it last.
   bool is_expert = false;
+  /// It has no effect any more, and accepts only its default.
+  bool is_retired = false;
   /// Takes a value of the right type, range and choice. Returns what is wrong
   /// with it otherwise, or an empty string. `instance` names the keyspace.
   std::function<std::string(config_draft&, const std::string& instance,

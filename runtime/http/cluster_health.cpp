@@ -115,13 +115,6 @@ constexpr member_rule member_rules[] = {
        = m.has_reported() ? m["engine.disk_free_bytes"] : m.row.disk_free();
      return !m.row.disk_full() && free != 0 && free < min_free_disk_bytes;
    }},
-  {severity::warning, "Linearizable data cannot be converted to sorted runs",
-   "Writes stay slow until the disk has room for that. The node's log has the "
-   "details.",
-   "troubleshoot.md#a-disk-is-full",
-   [](const member_facts& m) {
-     return m["engine.conversion_blocked"] != 0;
-   }},
   {severity::warning, "Disk stalled",
    "Writes go to the other replicas meanwhile. Check the disk's load and "
    "errors.",

@@ -9,8 +9,8 @@
 #include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/layout.hpp"
-#include "covey/storage/migration/reshard.hpp"
-#include "covey/storage/store/wiredtiger_engine.hpp"
+#include "covey/storage/migration/store_reader.hpp"
+#include "covey/storage/migration/store_rewrite.hpp"
 #include "covey/storage/wiredtiger/files.hpp"
 
 #include <spdlog/spdlog.h>
@@ -28,7 +28,7 @@ namespace covey::runtime {
 
 namespace {
 
-/// An LSM tree does not open with less cache.
+/// The row caches leave this much of a small cache to the engine.
 constexpr uint64_t engine_needs_mb = 34;
 
 constexpr char saved_tree = 1;
@@ -176,7 +176,7 @@ bool check_partitions(storage::engine& engine) {
 /// In a process of its own, which the engine ends at a damaged page.
 int check_here(const node_config& config) {
   const auto& directory = config.node.data_directory;
-  auto error = storage::recover_from_reshard(directory);
+  auto error = storage::recover_from_rewrite(directory);
   // The engine would make one.
   if (error.empty() && !std::filesystem::exists(directory + "/WiredTiger"))
     error = {"there is no store in " + directory
@@ -184,10 +184,9 @@ int check_here(const node_config& config) {
   auto lock = error.empty() ? storage::directory_lock::acquire(directory, error)
                             : nullptr;
   auto options = engine_options_of(config);
-  options.compacts = false;
   options.remembers_damage = false;
   options.shards = storage::stored_shards(directory).value_or(1);
-  auto store = lock ? storage::open_wiredtiger(options, error) : nullptr;
+  auto store = lock ? storage::open_store_reader(options, error) : nullptr;
   if (!store) {
     std::fprintf(stderr, "coveyd: %s\n", storage::advise(error).c_str());
     return 1;
@@ -230,8 +229,6 @@ storage::wiredtiger_options engine_options_of(const node_config& config) {
   engine.shards = config.storage.shards;
   engine.workers = config.runtime.workers;
   engine.cache_mb = config.storage.cache_mb - row_cache_mb(config);
-  engine.type = config.storage.table_type;
-  engine.allows_rows_in_runs = config.storage.linearizable_runs;
   engine.compressor = config.storage.compression;
   engine.leaf_page_kb = config.storage.leaf_page_kb;
   engine.checkpoint_log_mb = config.storage.checkpoint_log_mb;

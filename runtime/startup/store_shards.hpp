@@ -1,10 +1,12 @@
-// Decides how many shards the store has, before the node opens it.
+// Decides how many shards the store has, and rewrites it if that number or its
+// format must change.
 
 #pragma once
 
 #include "covey/runtime/config/config.hpp"
 #include "covey/storage/failure.hpp"
 #include "covey/storage/failure_log.hpp"
+#include "covey/storage/store/data_directory.hpp"
 
 #include <memory>
 
@@ -15,5 +17,11 @@ namespace covey::runtime {
 bool settle_shards(node_config& config,
                    const std::shared_ptr<storage::failure_log>& failures,
                    storage::failure& error);
+
+/// Opens the data directory, after `settle_shards`. A store in the layout of an
+/// earlier release is rewritten first.
+std::unique_ptr<storage::data_directory>
+open_store(const node_config& config, const storage::directory_options& options,
+           storage::failure& error);
 
 } // namespace covey::runtime

@@ -15,12 +15,21 @@ struct stored_version {
   bool is_new = false;
 };
 
-/// Reads the state of a data directory that this process has opened with the
-/// boot generation `run`. `previous_run` is 0 at the first start. Returns
-/// nothing and sets `error` on failure.
-std::optional<stored_version> load_version(const std::string& directory,
-                                           uint64_t previous_run, uint64_t run,
+/// Fails if the directory has data of a cluster whose version is below that of
+/// release 0.6.0, unless `config.migrate` is set. Changes nothing, and leaves
+/// unreadable files for the later steps of the start to report.
+storage::failure check_version(const node_config& config);
+
+/// Call it before the store is opened or rewritten. It fails as `check_version`
+/// does, records the version that `config.migrate` gives old data, and keeps a
+/// new directory new until `note_run`. Returns nothing and sets `error` on
+/// failure.
+std::optional<stored_version> load_version(const node_config& config,
                                            storage::failure& error);
+
+/// Call it once the store is open with the boot generation `run`.
+void note_run(const std::string& directory, const stored_version& stored,
+              uint64_t run);
 
 /// Gives `node` its cluster version, and the hook that stores a later one.
 /// `config` must outlive the node's actors.

@@ -2,6 +2,7 @@
 
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
+#include "covey/storage/wiredtiger/files.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -16,8 +17,6 @@ namespace {
 
 using file_path = std::filesystem::path;
 
-constexpr const char* layout_file = "LAYOUT";
-
 // The contents of LAYOUT during a swap. Every release refuses to open such a
 // directory, instead of concluding that files were lost. DO NOT CHANGE.
 constexpr std::string_view removing_old_files = "covey store swap: removing\n";
@@ -26,23 +25,6 @@ constexpr std::string_view moving_new_files = "covey store swap: moving\n";
 bool is_table_file(const file_path& file) {
   auto extension = file.extension();
   return extension == ".wt" || extension == ".lsm" || extension == ".bf";
-}
-
-/// The files of the store in `directory`, except LAYOUT.
-std::vector<file_path> store_files(const std::string& directory,
-                                   failure& error) {
-  std::vector<file_path> result;
-  std::error_code code;
-  for (std::filesystem::directory_iterator i{directory, code}, end; i != end;
-       i.increment(code)) {
-    auto name = i->path().filename().string();
-    if (is_table_file(name) || name.rfind("WiredTiger", 0) == 0
-        || name == marker_file::name)
-      result.push_back(i->path());
-  }
-  if (code)
-    error = refused("cannot list " + directory, code.value());
-  return result;
 }
 
 /// Works for files and directories.
@@ -103,6 +85,22 @@ bool is_swapping(const std::optional<std::string>& layout) {
 
 std::string staging_directory(const std::string& directory) {
   return directory + "/RESHARD";
+}
+
+std::vector<file_path> store_files(const std::string& directory,
+                                   failure& error) {
+  std::vector<file_path> result;
+  std::error_code code;
+  for (std::filesystem::directory_iterator i{directory, code}, end; i != end;
+       i.increment(code)) {
+    auto name = i->path().filename().string();
+    if (is_table_file(name) || name.rfind("WiredTiger", 0) == 0
+        || name == marker_file::name)
+      result.push_back(i->path());
+  }
+  if (code)
+    error = refused("cannot list " + directory, code.value());
+  return result;
 }
 
 uint64_t table_file_bytes(const std::string& directory) {

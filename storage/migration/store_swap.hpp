@@ -1,18 +1,24 @@
 // Replaces the store of a data directory with one that was built inside it
-// (docs/internals/design/storage.md#changing-the-number-of-shards).
+// (docs/internals/design/storage.md#rewriting-a-store).
 
 #pragma once
 
 #include "covey/storage/failure.hpp"
 
 #include <cstdint>
+#include <filesystem>
 #include <string>
+#include <vector>
 
 namespace covey::storage {
 
 /// Where the new store is built. It is inside `directory`, which may be a mount
 /// point.
 std::string staging_directory(const std::string& directory);
+
+/// The files of the store in `directory`, except LAYOUT.
+std::vector<std::filesystem::path> store_files(const std::string& directory,
+                                               failure& error);
 
 /// The size of the store's tables, without WiredTiger's log.
 uint64_t table_file_bytes(const std::string& directory);

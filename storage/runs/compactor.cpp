@@ -68,17 +68,13 @@ status compactor::merge_step(run_table& table,
                              const core::runs::merge_plan& plan) {
   auto view = table.view();
   auto runs = view->runs;
-  // The B-tree of the partitions shrinks only after many steps, and the Raft
-  // logs need the reserve meanwhile.
-  auto converts_rows = plan.drops_markers() && runs->manifest.is_converting()
-                       && !holds_records(table.id());
-  auto usable = usable_bytes(converts_rows ? 1 : merge_reserve_divisor) / 2;
+  auto usable = usable_bytes(merge_reserve_divisor) / 2;
   segment_job job{{runs, runs->manifest.runs.size() - plan.older}};
   // A merge that has next to nothing left to write ends, and frees its inputs.
   job.is_indivisible = usable < smallest_segment;
   if (job.is_indivisible) {
     usable = smallest_segment;
-    if (converts_rows || usable_bytes(rewrite_reserve_divisor) / 2 < usable)
+    if (usable_bytes(rewrite_reserve_divisor) / 2 < usable)
       return report(ENOSPC);
   }
   job.byte_limit = std::min(
@@ -205,8 +201,7 @@ int compactor::install(run_table& table, const segment_job& job,
       if (auto kept = old->files.find(info.id); kept != old->files.end())
         next->files.insert(*kept);
   for (const auto& [id, file] : old->files)
-    // The B-tree of the partitions' rows is emptied instead.
-    if (next->files.count(id) == 0 && (id != 0 || holds_records(table.id())))
+    if (next->files.count(id) == 0)
       retired_.add(file->uri(), file);
   auto first_log = next->manifest.first_log;
   for (auto log = old->manifest.first_log; log < first_log; ++log)

@@ -61,7 +61,7 @@ bool older_keys::may_contain(std::string_view key) {
       continue;
     const auto& file = *set_->files.at(info->id);
     auto found = presence::absent;
-    if (session_ == nullptr || info->is_unconverted() || file.is_damaged()
+    if (session_ == nullptr || file.is_damaged()
         || file.get(session_, key, found, value_) != 0
         || found != presence::absent)
       return true;

@@ -14,10 +14,8 @@ class row_session final : public session {
 public:
   using visitor = std::function<bool(std::string_view, std::string_view)>;
 
-  row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
-              std::function<void()> on_tree_growth)
-    : trees_(std::move(trees)), rows_(rows),
-      on_tree_growth_(std::move(on_tree_growth)) {}
+  row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows)
+    : trees_(std::move(trees)), rows_(rows) {}
 
   status begin() override {
     return trees_->begin();
@@ -42,10 +40,7 @@ public:
   }
 
   status save_unlogged_rows() override {
-    if (auto* runs = rows_.acquire().table)
-      return runs->await_flush();
-    on_tree_growth_();
-    return status::ok;
+    return rows_.table().await_flush();
   }
 
   void skip_damage(bool skips) override {
@@ -53,25 +48,23 @@ public:
   }
 
   void mark_damage(table_id table, const damaged_range& x) override {
-    if (auto* runs = lease_for(table).table)
-      runs->view()->runs->mark_damage(x);
+    if (table == partition_rows_table)
+      rows_.table().view()->runs->mark_damage(x);
   }
 
   write_pace pace(table_id table) override {
-    auto* runs = lease_for(table).table;
-    return runs != nullptr ? runs->pace() : write_pace{};
+    return table == partition_rows_table ? rows_.table().pace() : write_pace{};
   }
 
   status get(table_id table, std::string_view key,
              std::string_view& value) override {
-    auto lease = lease_for(table);
-    if (lease.table == nullptr)
+    if (table != partition_rows_table)
       return trees_->get(table, key, value);
     COVEY_CHECK(open_.rows.empty());
     auto found = presence::absent;
     int code = repeat_after_repair([&] {
       found = presence::absent;
-      return look_up(*lease.table->view(), key, found);
+      return look_up(*rows_.table().view(), key, found);
     });
     if (code != 0)
       return trees_->fail(status_of_read(code));
@@ -81,56 +74,38 @@ public:
 
   status put(table_id table, std::string_view key,
              std::string_view value) override {
-    return writes_runs(table) ? write({key, value, false})
-                              : trees_->put(table, key, value);
+    return table == partition_rows_table ? write({key, value, false})
+                                         : trees_->put(table, key, value);
   }
 
   status remove(table_id table, std::string_view key) override {
-    return writes_runs(table) ? write({key, {}, true})
-                              : trees_->remove(table, key);
+    return table == partition_rows_table ? write({key, {}, true})
+                                         : trees_->remove(table, key);
   }
 
   status scan(table_id table, std::string_view from, std::string_view to,
               const visitor& visit) override {
-    auto lease = lease_for(table);
-    if (lease.table == nullptr)
+    if (table != partition_rows_table)
       return trees_->scan(table, from, to, visit);
     if (skips_damage_)
-      return scan_table(trees_->handle(), *lease.table, from, to, true, visit);
-    return scan_runs(*lease.table, {std::string{from}, std::string{to}}, false,
-                     visit);
+      return scan_table(trees_->handle(), rows_.table(), from, to, true, visit);
+    return scan_runs({std::string{from}, std::string{to}}, false, visit);
   }
 
   status scan_backwards(table_id table, std::string_view from,
                         std::string_view to, const visitor& visit) override {
-    auto lease = lease_for(table);
-    if (lease.table == nullptr)
+    if (table != partition_rows_table)
       return trees_->scan_backwards(table, from, to, visit);
-    return scan_runs(*lease.table, {std::string{from}, std::string{to}}, true,
-                     visit);
+    return scan_runs({std::string{from}, std::string{to}}, true, visit);
   }
 
 private:
   /// What a transaction writes to `partition_rows_table`.
   struct transaction {
-    shared_rows::lease lease;
-    /// Packed. Empty if the writes go to the B-tree.
+    /// Packed.
     std::string rows;
     bool skips_log = false;
   };
-
-  shared_rows::lease lease_for(table_id table) const {
-    return table == partition_rows_table ? rows_.acquire()
-                                         : shared_rows::lease{};
-  }
-
-  bool writes_runs(table_id table) {
-    if (table != partition_rows_table)
-      return false;
-    if (!open_.lease.token)
-      open_.lease = rows_.acquire();
-    return open_.lease.table != nullptr;
-  }
 
   status write(const packed_row& row) {
     COVEY_CHECK(!row.key.empty());
@@ -141,7 +116,7 @@ private:
   }
 
   status commit_to_runs(const transaction& x) {
-    auto& table = *x.lease.table;
+    auto& table = rows_.table();
     std::lock_guard<std::mutex> lock{rows_.write_mutex()};
     run_table::write_target target;
     if (auto result = table.begin_write(target); result != status::ok) {
@@ -193,8 +168,8 @@ private:
 
   /// Remembers the markers at the start of a scan, so that later scans skip
   /// them. Within a long gap the scan starts again, which remembers that too.
-  status scan_runs(const run_table& table, shared_rows::scan_range range,
-                   bool is_descending, const visitor& visit) {
+  status scan_runs(shared_rows::scan_range range, bool is_descending,
+                   const visitor& visit) {
     constexpr size_t long_gap_markers = 256;
     for (;;) {
       range = rows_.begin_scan(range.from, range.to, is_descending);
@@ -203,7 +178,7 @@ private:
       merged_rows rows{trees_->handle(), range.from, range.to,
                        is_descending ? merged_rows::order::descending
                                      : merged_rows::order::ascending};
-      rows.add(table);
+      rows.add(rows_.table());
       packed_row row;
       size_t markers = 0;
       for (auto has_row = find_first_row(rows, range, is_descending, row);
@@ -239,7 +214,6 @@ private:
 
   std::unique_ptr<wiredtiger_session> trees_;
   shared_rows& rows_;
-  std::function<void()> on_tree_growth_;
   transaction open_;
   bool skips_damage_ = false;
   std::string buffer_;
@@ -248,10 +222,8 @@ private:
 } // namespace
 
 std::unique_ptr<session>
-make_row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
-                 std::function<void()> on_tree_growth) {
-  return std::make_unique<row_session>(std::move(trees), rows,
-                                       std::move(on_tree_growth));
+make_row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows) {
+  return std::make_unique<row_session>(std::move(trees), rows);
 }
 
 } // namespace covey::storage

@@ -30,7 +30,7 @@ bool is_run_file(const std::string& uri, table_id table) {
         && end > prefix.size() && uri.substr(end) == ".wt")
       return true;
   }
-  return uri == segment_uri(table, 0);
+  return false;
 }
 
 /// Frees an unlinked file in steps, because freeing a large one at once delays
@@ -58,11 +58,7 @@ void remove_damage_mark(const wiredtiger_options& options,
 
 int drop_file(WT_SESSION* session, const wiredtiger_options& options,
               const std::string& uri) {
-  auto path
-    = uri.rfind(file_scheme, 0) == 0
-        ? path_of(options, uri)
-        : options.directory + "/" + uri.substr(uri.find(':') + 1) + ".wt";
-  int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  int file = ::open(path_of(options, uri).c_str(), O_WRONLY | O_CLOEXEC);
   // Without force, the dirty pages of a commit log would be written first.
   int code = session->drop(session, uri.c_str(), "force");
   if (file >= 0) {
@@ -150,12 +146,7 @@ int remove_unused_files(WT_SESSION* session, const wiredtiger_options& options,
   std::error_code error;
   for (const auto& entry :
        std::filesystem::directory_iterator{options.directory, error}) {
-    auto name = entry.path().filename().string();
-    auto uri = std::string{file_scheme} + name;
-    auto is_old_table = name == table_name(table) + ".wt"
-                        || name.rfind(table_name(table) + "-", 0) == 0;
-    if (is_old_table)
-      uri = segment_uri(table, 0);
+    auto uri = std::string{file_scheme} + entry.path().filename().string();
     if (!error && is_run_file(uri, table) && used.count(uri) == 0)
       std::filesystem::remove(entry.path(), error);
   }

@@ -4,17 +4,23 @@
 #include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/wiredtiger/config.hpp"
+#include "covey/storage/wiredtiger/trees.hpp"
 
 #include <utility>
 
 namespace covey::storage {
 
-std::unique_ptr<run_loader> run_loader::open(const wiredtiger_options& options,
-                                             failure& error) {
+std::unique_ptr<run_loader>
+run_loader::create(const wiredtiger_options& options, failure& error) {
+  if (!prepare_store(options, current_format, error))
+    return nullptr;
   auto connection = wiredtiger_connection::open(options, error);
   if (!connection)
     return nullptr;
-  if (error = connection->start_checkpoints(); !error.empty()) {
+  error = open_system_table(*connection, options, store_state::created);
+  if (error.empty())
+    error = connection->start_checkpoints();
+  if (!error.empty()) {
     // Closing it might hang, and its threads still run: leave it in memory.
     if (connection->panicked())
       static_cast<void>(connection.release());
@@ -28,7 +34,15 @@ std::unique_ptr<run_loader> run_loader::open(const wiredtiger_options& options,
 run_loader::run_loader(wiredtiger_options options,
                        std::unique_ptr<wiredtiger_connection> connection)
   : options_(std::move(options)), connection_(std::move(connection)),
-    session_(*connection_, connection_->open_session(), options_.shards) {}
+    session_(*connection_) {}
+
+failure run_loader::add_partition_log() {
+  return explain(create_tree(session_.handle(), options_, partition_log_table));
+}
+
+std::unique_ptr<session> run_loader::open_trees() {
+  return std::make_unique<wiredtiger_session>(*connection_);
+}
 
 failure run_loader::add(table_id table, std::string_view key,
                         std::string_view value) {

@@ -1,4 +1,4 @@
-// Fills the empty tables of a new store, with one sorted run each.
+// Creates a store, and fills its tables with one sorted run each.
 
 #pragma once
 
@@ -13,9 +13,14 @@ namespace covey::storage {
 /// Writes segments directly, without commit logs, memtables or merges.
 class run_loader {
 public:
-  /// The store must have been created, and must not be open.
-  static std::unique_ptr<run_loader> open(const wiredtiger_options& options,
-                                          failure& error);
+  /// Creates a store in `options.directory`, which must not have one.
+  static std::unique_ptr<run_loader> create(const wiredtiger_options& options,
+                                            failure& error);
+
+  /// Adds the B-tree of the Raft logs.
+  failure add_partition_log();
+  /// A session of the B-trees, which must end before the loader does.
+  std::unique_ptr<session> open_trees();
 
   /// Keys must ascend, and a table must be finished before the next begins.
   failure add(table_id table, std::string_view key, std::string_view value);

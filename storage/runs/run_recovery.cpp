@@ -4,7 +4,6 @@
 #include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/wiredtiger/config.hpp"
 #include "covey/storage/wiredtiger/cursor.hpp"
-#include "covey/storage/wiredtiger/statistics.hpp"
 
 #include <algorithm>
 #include <set>
@@ -35,9 +34,6 @@ public:
       error = replay_logs(runs->manifest.first_log, out);
     if (!error.empty())
       return error;
-    // Sessions keep cursors on this B-tree, so it is emptied and never dropped.
-    if (!holds_records(table_))
-      used_.insert(table_uri(table_));
     // Last, so that a damaged store keeps every file.
     return check("unused files", remove_unused_files(session_.handle(),
                                                      options_, table_, used_));
@@ -76,14 +72,8 @@ private:
   }
 
   failure create_manifest(store_state state, core::runs::manifest& out) {
-    auto old_table = segment_uri(table_, 0);
-    if (known_.count(old_table) != 0) {
-      auto& info = out.runs.emplace_back().segments.emplace_back();
-      info.bytes = read_table_bytes(session_.handle(), old_table);
-      info.file_bytes = info.bytes;
-    } else if (state == store_state::used) {
+    if (state == store_state::used)
       return missing("the manifest of " + describe_table(table_));
-    }
     // A crash may have left the log's file without metadata.
     auto log = log_uri(table_, out.first_log);
     int code = remove_unused_files(session_.handle(), options_, table_, known_);
@@ -101,7 +91,7 @@ private:
     for (const auto& run : runs.manifest.runs)
       for (const auto& info : run.segments) {
         auto uri = segment_uri(table_, info.id);
-        if (known_.count(uri) == 0)
+        if (!info.is_unconverted() && known_.count(uri) == 0)
           return missing(uri);
         if (is_marked_damaged(options_, uri))
           runs.files[info.id] = segment::unreadable(table_, info);

@@ -15,8 +15,8 @@ struct recovered_table {
 };
 
 /// Reads the manifest, opens the segments, replays the commit logs, and removes
-/// what unfinished flushes and merges left. Without a manifest, the table is
-/// new, or its B-tree or LSM table becomes the only run.
+/// what unfinished flushes and merges left. A table without a manifest is
+/// created if `state` allows that, and is damaged otherwise.
 failure recover_table(wiredtiger_session& session,
                       wiredtiger_connection& connection,
                       const wiredtiger_options& options, store_state state,

@@ -1,6 +1,6 @@
 #include "covey/storage/runs/run_store.hpp"
 
-#include "covey/core/base/check.hpp"
+#include "covey/storage/runs/row_session.hpp"
 #include "covey/storage/runs/run_session.hpp"
 #include "covey/storage/wiredtiger/config.hpp"
 
@@ -15,7 +15,7 @@ constexpr uint32_t workers_per_thread_pair = 4;
 
 /// The figures of one or more tables.
 struct table_figures {
-  void add(table_id table, const table_view& view) {
+  void add(const table_view& view) {
     for (const auto* rows : {&std::as_const(*view.active), view.frozen.get()})
       if (rows != nullptr) {
         memtable_bytes += rows->bytes();
@@ -27,14 +27,10 @@ struct table_figures {
       += view.frozen || core::runs::plan_merge(manifest, {}) ? 1 : 0;
     for (const auto& run : manifest.runs)
       for (const auto& info : run.segments) {
-        // The engine measures this B-tree, which shrinks.
-        if (info.is_unconverted() && !holds_records(table))
-          continue;
         const auto& summary = view.runs->files.at(info.id)->summary();
         ++segments;
         segment_bytes += info.file_bytes;
         filter_bytes += summary ? summary->filter_bytes() : 0;
-        unconverted_tables += info.is_unconverted() ? 1 : 0;
       }
   }
 
@@ -44,27 +40,14 @@ struct table_figures {
   uint64_t segments = 0;
   uint64_t segment_bytes = 0;
   uint64_t filter_bytes = 0;
-  uint64_t unconverted_tables = 0;
   uint64_t pending_tables = 0;
 };
 
 table_figures figures_of(const std::vector<const run_table*>& all) {
   table_figures result;
   for (const auto* table : all)
-    result.add(table->id(), *table->view());
+    result.add(*table->view());
   return result;
-}
-
-std::string conversion_progress(const run_table& table) {
-  auto runs = table.view()->runs;
-  auto name = describe_table(table.id());
-  if (!runs->manifest.is_converting())
-    return name + " is converted to sorted runs";
-  const auto& all = runs->manifest.runs;
-  return "converting " + name
-         + " to sorted runs: " + std::to_string(all.back().bytes() >> 20)
-         + " MB written from a table of "
-         + std::to_string(all[all.size() - 2].bytes() >> 20) + " MB";
 }
 
 } // namespace
@@ -81,6 +64,7 @@ run_store::run_store(const wiredtiger_options& options,
     threads_.emplace_back(*this);
   while (threads_.size() < options.shards
          && threads_.size() * workers_per_thread_pair < options.workers);
+  threads_.emplace_back(*this);
 }
 
 run_store::~run_store() {
@@ -94,73 +78,53 @@ run_store::~run_store() {
 }
 
 failure run_store::recover(store_state state) {
-  auto session = open_trees();
+  auto shard_pairs = threads_.size() - 1;
   for (table_id id = 0; id < context_.options.shards; ++id) {
-    recovered_table found;
-    auto error = recover_table(*session, context_.connection, context_.options,
-                               state, id, found);
+    auto error = add_table(state, id, threads_[id % shard_pairs],
+                           tables_.emplace_back());
     if (!error.empty())
       return error;
-    tables_.push_back(
-      adopt(id, std::move(found), threads_[id % threads_.size()]));
     fetched_.emplace_back(context_.options.shards);
   }
-  return {};
+  auto error
+    = add_table(state, partition_rows_table, threads_.back(), rows_table_);
+  if (error.empty())
+    rows_.emplace(*rows_table_);
+  return error;
 }
 
-std::unique_ptr<run_table> run_store::adopt(table_id id, recovered_table found,
-                                            thread_pair& threads) {
-  // No thread runs yet if a table has segments.
+failure run_store::add_table(store_state state, table_id id,
+                             thread_pair& threads,
+                             std::unique_ptr<run_table>& out) {
+  recovered_table found;
+  auto error = recover_table(*open_trees(), context_.connection,
+                             context_.options, state, id, found);
+  if (!error.empty())
+    return error;
   if (const auto& files = found.view.runs->files;
       !files.empty() && files.rbegin()->first >= context_.next_segment)
     context_.next_segment = files.rbegin()->first + 1;
-  auto result = std::make_unique<run_table>(
-    id, std::move(found.view), found.log,
-    memtable_limit_of(context_.options, id), [&threads] {
-      threads.flush_thread.wake();
-    });
-  threads.tables.push_back(result.get());
+  out = std::make_unique<run_table>(id, std::move(found.view), found.log,
+                                    memtable_limit_of(context_.options, id),
+                                    [&threads] {
+                                      threads.flush_thread.wake();
+                                    });
+  threads.tables.push_back(out.get());
   // Otherwise a writer would wait for a flush that never comes.
   if (!context_.options.compacts)
-    result->set_flush_status(status::failed);
-  return result;
-}
-
-failure run_store::add_rows_table(std::function<void()> on_converted) {
-  recovered_table found;
-  auto error
-    = recover_table(*open_trees(), context_.connection, context_.options,
-                    store_state::used, partition_rows_table, found);
-  if (!error.empty())
-    return error;
-  on_converted_ = std::move(on_converted);
-  std::lock_guard<std::mutex> lock{threads_mutex_};
-  auto& threads = threads_.emplace_back(*this);
-  owned_rows_table_ = adopt(partition_rows_table, std::move(found), threads);
-  rows_table_ = owned_rows_table_.get();
-  if (has_started_)
-    start(threads);
+    out->set_flush_status(status::failed);
   return {};
 }
 
-void run_store::resume_conversion() {
-  awaits_cleanup_ = false;
-  threads_.back().merge_thread.wake();
-}
-
-void run_store::start(thread_pair& threads) {
-  threads.flush_thread.start("covey.flush", [this, &threads] {
-    return flush_tables(threads);
-  });
-  threads.merge_thread.start("covey.merge", [this, &threads] {
-    return merge_tables(threads);
-  });
-}
-
 void run_store::start_threads() {
-  has_started_ = true;
-  for (auto& x : threads_)
-    start(x);
+  for (auto& threads : threads_) {
+    threads.flush_thread.start("covey.flush", [this, &threads] {
+      return flush_tables(threads);
+    });
+    threads.merge_thread.start("covey.merge", [this, &threads] {
+      return merge_tables(threads);
+    });
+  }
 }
 
 std::vector<const run_table*> run_store::all_tables() const {
@@ -168,20 +132,20 @@ std::vector<const run_table*> run_store::all_tables() const {
   result.reserve(tables_.size() + 1);
   for (const auto& table : tables_)
     result.push_back(table.get());
-  if (const auto* rows = rows_table())
-    result.push_back(rows);
+  result.push_back(rows_table_.get());
   return result;
 }
 
 std::unique_ptr<wiredtiger_session> run_store::open_trees() {
-  auto* handle = context_.connection.open_session();
-  COVEY_CHECK(handle != nullptr);
-  return std::make_unique<wiredtiger_session>(context_.connection, handle,
-                                              context_.options.shards);
+  return std::make_unique<wiredtiger_session>(context_.connection);
 }
 
 std::unique_ptr<session> run_store::open_session() {
   return make_run_session(open_trees(), tables_, fetched_);
+}
+
+std::unique_ptr<session> run_store::open_partition_session() {
+  return make_row_session(open_trees(), rows_.value());
 }
 
 std::unique_lock<std::mutex> run_store::lock_if_full(std::mutex& mutex) const {
@@ -249,7 +213,7 @@ bool run_store::rewrite_segment(compactor& merger, run_table& table) {
 bool run_store::clean_table(thread_pair& threads, run_table& table,
                             const core::runs::table_condition& condition) {
   auto runs = table.view()->runs;
-  if (condition.disk_full || runs->manifest.is_converting()
+  if (condition.disk_full
       || condition.readable_runs < runs->manifest.runs.size())
     return false;
   auto id = care_of(table).cleaner.next_segment(
@@ -275,32 +239,23 @@ bool run_store::merge_table(thread_pair& threads, run_table& table) {
               && cleaner.takes_flush(*view->active, condition))))
     table.request_freeze();
   auto plan = core::runs::plan_merge(manifest, condition);
-  auto converts = plan && plan->drops_markers() && manifest.is_converting();
-  auto converts_rows = converts && !holds_records(table.id());
   // The view would keep its memtables alive during the merge.
   view.reset();
   if (!plan)
     return clean_table(threads, table, condition);
-  if (!watch.may_merge(now) || (converts_rows && awaits_cleanup_))
+  if (!watch.may_merge(now))
     return false;
   if (threads.merger.merge_step(table, *plan) != status::ok) {
     watch.merge_failed(now, table_watch::clock::now());
     return false;
   }
   erasure.note_merge(*plan);
-  if (converts)
-    context_.connection.log(conversion_progress(table), false);
-  if (converts_rows) {
-    awaits_cleanup_ = true;
-    on_converted_();
-  }
   return true;
 }
 
 void run_store::request_erasure() {
   for (const auto* table : all_tables())
     care_of(*table).erasure.request();
-  std::lock_guard<std::mutex> lock{threads_mutex_};
   for (auto& x : threads_)
     x.merge_thread.wake();
 }
@@ -309,7 +264,6 @@ bool run_store::is_erasing() const {
   for (const auto& care : cares_)
     if (care.erasure.is_running())
       return true;
-  std::lock_guard<std::mutex> lock{threads_mutex_};
   return std::any_of(threads_.begin(), threads_.end(), [](const auto& x) {
     return x.flusher.has_retired_files() || x.merger.has_retired_files();
   });
@@ -346,7 +300,6 @@ void run_store::add_statistics(statistics& out) const {
                          {"segments", figures.segments},
                          {"filter_bytes", figures.filter_bytes},
                          {"garbage_bytes", garbage},
-                         {"unconverted_shards", figures.unconverted_tables},
                          {"pending_compactions", figures.pending_tables},
                          {"memtable_flushes", context_.flushes},
                          {"flushed_bytes", context_.flushed_bytes},

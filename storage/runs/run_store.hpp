@@ -8,12 +8,14 @@
 #include "covey/storage/runs/fetched_rows.hpp"
 #include "covey/storage/runs/marker_cleaner.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
+#include "covey/storage/runs/shared_rows.hpp"
 #include "covey/storage/runs/table_erasure.hpp"
 #include "covey/storage/runs/table_watch.hpp"
 #include "covey/storage/wiredtiger/files.hpp"
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace covey::storage {
@@ -27,33 +29,15 @@ public:
   /// Abandons the segments that are being written.
   ~run_store();
 
-  /// Must be called first.
+  /// Opens every table.
   failure recover(store_state state);
   void start_threads();
-  /// Syncs WiredTiger's log.
-  void sync() const {
-    context_.sync();
-  }
 
-  /// Opens the runs of `partition_rows_table`, once. Without a manifest, its
-  /// B-tree becomes the oldest run. `on_converted` is called after each step of
-  /// the conversion, by a merge thread.
-  failure add_rows_table(std::function<void()> on_converted);
-  /// Null until then.
-  run_table* rows_table() const {
-    return rows_table_;
-  }
-  /// True at first and after each such step. The next step waits meanwhile.
-  bool awaits_cleanup() const {
-    return awaits_cleanup_;
-  }
-  void resume_conversion();
-
+  /// As `engine::open_session`. Before `recover`, only for the B-trees.
   std::unique_ptr<session> open_session();
-  /// A session of WiredTiger's own tables.
-  std::unique_ptr<wiredtiger_session> open_trees();
+  std::unique_ptr<session> open_partition_session();
 
-  /// The record tables, and the partitions' rows once they are sorted runs.
+  /// The record tables, and the partitions' rows.
   std::vector<const run_table*> all_tables() const;
 
   /// Starts a `table_erasure` of each table. None may be running.
@@ -92,9 +76,10 @@ private:
     compactor merger;
   };
 
-  std::unique_ptr<run_table> adopt(table_id id, recovered_table found,
-                                   thread_pair& threads);
-  void start(thread_pair& threads);
+  failure add_table(store_state state, table_id id, thread_pair& threads,
+                    std::unique_ptr<run_table>& out);
+  /// A session of WiredTiger's own tables.
+  std::unique_ptr<wiredtiger_session> open_trees();
   table_care& care_of(const run_table& table);
   /// Locks `mutex` only on a full disk. The reserve has room for a step of
   /// every table, but below it each step plans with all the space that is left.
@@ -110,21 +95,16 @@ private:
 
   compaction_context context_;
   std::vector<std::unique_ptr<run_table>> tables_;
-  std::unique_ptr<run_table> owned_rows_table_;
-  std::atomic<run_table*> rows_table_{nullptr};
-  std::atomic<bool> awaits_cleanup_{true};
-  std::function<void()> on_converted_;
+  std::unique_ptr<run_table> rows_table_;
+  std::optional<shared_rows> rows_;
   /// By shard.
   std::deque<fetched_rows> fetched_;
   /// By shard, and last for the partitions' rows.
   std::vector<table_care> cares_;
-  bool has_started_ = false;
   std::mutex flush_mutex_;
   std::mutex merge_mutex_;
   /// The partitions' rows have the last pair to themselves.
   std::deque<thread_pair> threads_;
-  /// Held while a pair is added, and while another thread visits all pairs.
-  mutable std::mutex threads_mutex_;
 };
 
 } // namespace covey::storage

@@ -40,8 +40,7 @@ public:
   const std::string& uri() const {
     return uri_;
   }
-  /// Nothing for the table of a store that is being converted, and if the
-  /// summary is damaged.
+  /// Nothing for the table of an old store, and if the summary is damaged.
   const std::optional<core::runs::segment_summary>& summary() const {
     return summary_;
   }

@@ -1,23 +1,6 @@
 #include "covey/storage/runs/shared_rows.hpp"
 
-#include <utility>
-
 namespace covey::storage {
-
-shared_rows::lease shared_rows::acquire() const {
-  std::lock_guard<std::mutex> lock{mutex_};
-  return current_;
-}
-
-void shared_rows::switch_to(run_table& table) {
-  std::lock_guard<std::mutex> lock{mutex_};
-  current_.table = &table;
-}
-
-std::weak_ptr<const void> shared_rows::watch_leases() {
-  std::lock_guard<std::mutex> lock{mutex_};
-  return std::exchange(current_.token, std::make_shared<char>());
-}
 
 shared_rows::scan_range shared_rows::begin_scan(std::string_view from,
                                                 std::string_view to,

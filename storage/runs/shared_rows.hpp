@@ -5,22 +5,14 @@
 #include "covey/core/runs/empty_ranges.hpp"
 #include "covey/storage/runs/run_table.hpp"
 
-#include <memory>
 #include <mutex>
 
 namespace covey::storage {
 
-/// Says where the rows are, and who may still look for them in the B-tree.
+/// Orders the writers of the table, and remembers its empty ranges.
 /// Thread-safe.
 class shared_rows {
 public:
-  /// Keep it for one read or transaction.
-  struct lease {
-    /// Null while the B-tree takes the writes.
-    run_table* table = nullptr;
-    std::shared_ptr<const void> token;
-  };
-
   /// A scan that has skipped what is known to be empty at its start.
   struct scan_range {
     std::string from;
@@ -29,11 +21,12 @@ public:
     uint64_t commits = 0;
   };
 
-  lease acquire() const;
-  /// Later leases name `table`, which outlives them.
-  void switch_to(run_table& table);
-  /// The result expires when all leases that exist now are gone.
-  std::weak_ptr<const void> watch_leases();
+  /// `table` must outlive this object.
+  explicit shared_rows(run_table& table) : table_(table) {}
+
+  run_table& table() const {
+    return table_;
+  }
   /// Hold it to write to the table, which admits one transaction at a time.
   std::mutex& write_mutex() {
     return write_mutex_;
@@ -47,8 +40,7 @@ public:
   void note_commit(std::string_view rows);
 
 private:
-  mutable std::mutex mutex_;
-  lease current_{nullptr, std::make_shared<char>()};
+  run_table& table_;
   std::mutex write_mutex_;
   mutable std::mutex ranges_mutex_;
   core::runs::empty_ranges empty_;

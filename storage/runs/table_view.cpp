@@ -13,11 +13,9 @@ constexpr size_t segments_fully_sampled = 32;
 
 bool is_in_newer_run(const run_set& set, size_t run, std::string_view key) {
   auto hash = core::hash64(key);
-  for (size_t newer = 0; newer < run; ++newer) {
-    const auto* found = set.candidate(set.manifest.runs[newer], key, hash);
-    if (found != nullptr && !found->is_unconverted())
+  for (size_t newer = 0; newer < run; ++newer)
+    if (set.candidate(set.manifest.runs[newer], key, hash) != nullptr)
       return true;
-  }
   return false;
 }
 

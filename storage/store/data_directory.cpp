@@ -9,6 +9,7 @@
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/keyspace_guard.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/migration/store_reader.hpp"
 #include "covey/storage/wiredtiger/files.hpp"
 
 #include <algorithm>
@@ -187,8 +188,18 @@ struct data_directory::impl {
       std::fprintf(stderr, "%s\n", line.c_str());
   }
 
-  /// All that `open` does. Empty, or what is wrong.
-  failure open() {
+  using engine_opener = decltype(&open_wiredtiger);
+
+  /// Empty, or what is wrong. The text names the directory.
+  failure open(engine_opener open_engine) {
+    auto error = lock_and_open(open_engine);
+    const auto& directory = options.engine.directory;
+    if (!error.empty() && error.text.find(directory) == std::string::npos)
+      error.text = "data directory " + directory + ": " + error.text;
+    return error;
+  }
+
+  failure lock_and_open(engine_opener open_engine) {
     const auto& directory = options.engine.directory;
     failure error;
     if (!create_directory(directory, error))
@@ -213,7 +224,7 @@ struct data_directory::impl {
     settings.verify = [this](storage::engine& opened) {
       return check_marks(opened);
     };
-    inside = open_wiredtiger(settings, error);
+    inside = open_engine(settings, error);
     if (!inside)
       return error;
     error = start_run();
@@ -293,14 +304,27 @@ std::unique_ptr<data_directory>
 data_directory::open(const directory_options& options, failure& error) {
   auto result = std::make_unique<impl>();
   result->options = options;
-  error = result->open();
-  if (!error.empty()) {
-    const auto& directory = options.engine.directory;
-    if (error.text.find(directory) == std::string::npos)
-      error.text = "data directory " + directory + ": " + error.text;
+  error = result->open(open_wiredtiger);
+  if (!error.empty())
     return nullptr;
-  }
   return std::unique_ptr<data_directory>{new data_directory(std::move(result))};
+}
+
+failure data_directory::rewrite(const directory_options& options,
+                                const progress_callback& progress) {
+  const auto& wanted = options.engine;
+  auto error = recover_from_rewrite(wanted.directory);
+  if (error.empty())
+    error = check_room_to_rewrite(wanted);
+  if (!error.empty())
+    return error;
+  impl old;
+  old.options = options;
+  old.options.engine.shards = stored_shards(wanted.directory).value_or(1);
+  // A rewrite must not hide that the store has lost writes, or is another's.
+  error = old.open(open_store_reader);
+  return error.empty() ? rewrite_store(std::move(old.inside), wanted, progress)
+                       : error;
 }
 
 data_directory::data_directory(std::unique_ptr<impl> x) : impl_(std::move(x)) {}

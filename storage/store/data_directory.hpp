@@ -5,6 +5,7 @@
 #include "covey/core/base/uuid.hpp"
 #include "covey/storage/engine.hpp"
 #include "covey/storage/marker_file.hpp"
+#include "covey/storage/migration/store_rewrite.hpp"
 #include "covey/storage/store/wiredtiger_engine.hpp"
 
 #include <map>
@@ -35,9 +36,15 @@ public:
   /// Creates the directory if it is missing. Nothing but an `error` if it is in
   /// use, belongs to another member, cannot be opened as things are, or if it
   /// is damaged: files are, or the marks show that acknowledged writes are
-  /// missing.
+  /// missing. A store of an earlier release may need `rewrite` first.
   static std::unique_ptr<data_directory> open(const directory_options& options,
                                               failure& error);
+  /// Rewrites the existing store, of any release, in the current format and
+  /// with `options.engine.shards` shards. It starts a run as `open` does. After
+  /// a failure or a crash, `recover_from_rewrite` leaves either the old store
+  /// or the new one.
+  static failure rewrite(const directory_options& options,
+                         const progress_callback& progress);
   ~data_directory();
 
   storage::engine& engine();

@@ -5,24 +5,22 @@
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
-#include "covey/storage/runs/row_store.hpp"
+#include "covey/storage/migration/old_layouts.hpp"
+#include "covey/storage/runs/run_store.hpp"
 #include "covey/storage/upkeep/store_upkeep.hpp"
 #include "covey/storage/wiredtiger/config.hpp"
 #include "covey/storage/wiredtiger/connection.hpp"
-#include "covey/storage/wiredtiger/cursor.hpp"
 #include "covey/storage/wiredtiger/file_watch.hpp"
 #include "covey/storage/wiredtiger/files.hpp"
-#include "covey/storage/wiredtiger/metadata.hpp"
-#include "covey/storage/wiredtiger/session.hpp"
 #include "covey/storage/wiredtiger/statistics.hpp"
 #include "covey/storage/wiredtiger/tree_shrinker.hpp"
+#include "covey/storage/wiredtiger/trees.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <map>
 #include <mutex>
-#include <numeric>
 #include <thread>
 
 namespace covey::storage {
@@ -57,19 +55,21 @@ public:
       flush_session_(connection_->open_session()),
       upkeep_session_(connection_->open_session()),
       checkpoint_session_(connection_->open_session()),
-      partition_files_(options.directory, {"rows.wt", "run.rows."},
-                       options.cache_mb << 20) {
+      partition_files_(options.directory, {"run.rows."},
+                       options.cache_mb << 20),
+      runs_(std::make_unique<run_store>(options_, *connection_, [this] {
+        sync();
+      })) {
     COVEY_CHECK(flush_session_ != nullptr && upkeep_session_ != nullptr
                 && checkpoint_session_ != nullptr);
     std::chrono::seconds interval{options_.checkpoint_interval_s};
-    for (auto table : {system_table, partition_log_table, partition_rows_table})
+    for (auto table : {system_table, partition_log_table})
       shrinkers_.try_emplace(table, table_uri(table), interval);
   }
 
   ~wiredtiger_engine() override {
     upkeep_.reset();
     saver_.stop();
-    rows_.reset();
     runs_.reset();
     {
       std::lock_guard<std::mutex> lock{flush_mutex_};
@@ -86,28 +86,13 @@ public:
   /// Creates the tables of a new store, or opens each of a used one. Empty, or
   /// what is wrong.
   failure start(store_state state) {
-    if (state == store_state::created) {
-      for (auto table : record_trees())
-        create_table(table);
-      create_table(system_table);
-    }
-    auto error = find_missing_file();
-    if (error.empty())
-      error = open_tables();
+    auto error = open_system_table(*connection_, options_, state);
     if (error.empty() && options_.verify)
       error = options_.verify(*this);
-    if (error.empty() && has_sorted_runs()) {
-      runs_ = std::make_unique<run_store>(options_, *connection_, [this] {
-        sync();
-      });
-      rows_
-        = std::make_unique<row_store>(options_, *connection_, *runs_, [this] {
-            saver_.wake();
-          });
+    if (error.empty())
+      error = adopt_current_format(*connection_, options_);
+    if (error.empty())
       error = runs_->recover(state);
-      if (error.empty())
-        error = rows_->recover();
-    }
     if (!error.empty())
       return error;
     if (state == store_state::created)
@@ -119,37 +104,27 @@ public:
         sync_now_and_then();
       }};
     connection_->start_serving();
-    if (options_.type == table_type::lsm)
-      connection_->log("storage.table-type lsm is deprecated: set it to runs "
-                       "and restart the node to convert the store",
-                       false);
-    if (runs_ && options_.compacts)
-      runs_->start_threads();
     auto list_trees = [this] {
       auto result = data_tables();
       result.push_back(system_table);
       return result;
     };
-    if (options_.compacts)
+    if (options_.compacts) {
+      runs_->start_threads();
       upkeep_ = std::make_unique<store_upkeep>(
-        upkeep_context{options_, *connection_, runs_.get(), list_trees, [this] {
+        upkeep_context{options_, *connection_, *runs_, list_trees, [this] {
                          sync();
                        }});
+    }
     saver_.start("covey.trees", [this] {
       save_and_shrink();
-      return rows_ && options_.compacts && has_partition_tables_
-             && rows_->step();
+      return false;
     });
     return {};
   }
 
   std::unique_ptr<session> open_session() override {
-    if (runs_)
-      return runs_->open_session();
-    auto* handle = connection_->open_session();
-    COVEY_CHECK(handle != nullptr);
-    return std::make_unique<wiredtiger_session>(*connection_, handle,
-                                                options_.shards);
+    return runs_->open_session();
   }
 
   bool flush() override {
@@ -167,20 +142,15 @@ public:
 
   status add_partition_tables() override {
     std::lock_guard<std::mutex> lock{upkeep_mutex_};
-    for (auto table : {partition_log_table, partition_rows_table})
-      if (int code = create_table(table); code != 0)
-        return connection_->translate(code);
+    if (int code = create_tree(upkeep_session_, options_, partition_log_table);
+        code != 0)
+      return connection_->translate(code);
     has_partition_tables_ = true;
     return status::ok;
   }
 
   std::unique_ptr<session> open_partition_session() override {
-    return rows_ ? rows_->open_session() : open_session();
-  }
-
-  void allow_rows_in_runs(bool is_allowed) override {
-    if (rows_)
-      rows_->allow_conversion(is_allowed);
+    return runs_->open_partition_session();
   }
 
   bool partition_tables_are_cached() const override {
@@ -188,7 +158,7 @@ public:
   }
 
   bool has_sorted_runs() const override {
-    return options_.type == table_type::runs;
+    return true;
   }
 
   uint32_t shards() const override {
@@ -225,7 +195,7 @@ public:
   }
 
   std::vector<damaged_range> damaged_rows(table_id id) const override {
-    if (runs_ && segment_damage::latest_number() != 0)
+    if (segment_damage::latest_number() != 0)
       for (const auto* table : runs_->all_tables())
         if (table->id() == id)
           return table->view()->runs->unrepaired_damage();
@@ -255,7 +225,7 @@ public:
   statistics read_statistics() override {
     std::lock_guard<std::mutex> lock{upkeep_mutex_};
     auto result = read_wiredtiger_statistics(upkeep_session_);
-    uint64_t bytes = runs_ ? runs_->disk_bytes() : 0;
+    uint64_t bytes = runs_->disk_bytes();
     for (auto table : data_tables())
       bytes += read_table_bytes(upkeep_session_, table_uri(table));
     result.emplace_back("table_bytes", bytes);
@@ -263,20 +233,16 @@ public:
     result.emplace_back("partitions_cached", partition_tables_are_cached());
     result.emplace_back("disk_free_bytes",
                         free_bytes(options_.directory).value_or(0));
-    if (runs_) {
-      runs_->add_statistics(result);
-      result.emplace_back("unconverted_row_bytes", rows_->unconverted_bytes());
-      result.emplace_back("conversion_blocked", rows_->is_blocked() ? 1 : 0);
-      uint64_t damaged = 0;
-      uint64_t lost = 0;
-      for (const auto* table : runs_->all_tables())
-        for (const auto& range : damaged_rows(table->id())) {
-          ++damaged;
-          lost += range.state == damage_state::lost ? 1 : 0;
-        }
-      result.emplace_back("damaged_ranges", damaged);
-      result.emplace_back("lost_ranges", lost);
-    }
+    runs_->add_statistics(result);
+    uint64_t damaged = 0;
+    uint64_t lost = 0;
+    for (const auto* table : runs_->all_tables())
+      for (const auto& range : damaged_rows(table->id())) {
+        ++damaged;
+        lost += range.state == damage_state::lost ? 1 : 0;
+      }
+    result.emplace_back("damaged_ranges", damaged);
+    result.emplace_back("lost_ranges", lost);
     if (upkeep_)
       upkeep_->add_statistics(result);
     return result;
@@ -289,8 +255,7 @@ private:
   /// An engine that finds no room for either panics.
   bool has_room(uint64_t free) {
     auto floor = options_.min_free_mb << 20;
-    // A deletion in a B-tree rewrites a page; with runs it only appends.
-    auto last_resort = runs_ ? floor / 6 + runs_->rewrite_space() : floor / 2;
+    auto last_resort = floor / 6 + runs_->rewrite_space();
     connection_->disk_exhausted = floor != 0 && free < last_resort;
     reserve_is_low_ = free < last_resort + floor / 12;
     if (floor == 0) {
@@ -305,7 +270,7 @@ private:
     // Not back and forth with every megabyte.
     auto margin = connection_->disk_full ? floor / 16 : 0;
     // Compaction may use half of the floor.
-    auto working = runs_ ? runs_->working_space() + rows_->working_space() : 0;
+    auto working = runs_->working_space();
     auto needed = std::max(floor, floor / 2 + working) + margin
                   + disk_bytes_for(backlog, options_);
     disk_room_ = free - std::min<uint64_t>(free, needed);
@@ -335,19 +300,11 @@ private:
     return result;
   }
 
-  /// The record tables that are WiredTiger's own trees.
-  std::vector<table_id> record_trees() const {
-    std::vector<table_id> result(has_sorted_runs() ? 0 : options_.shards);
-    std::iota(result.begin(), result.end(), 0);
-    return result;
-  }
-
-  /// The trees that hold users' data.
+  /// The B-trees that hold users' data.
   std::vector<table_id> data_tables() const {
-    auto result = record_trees();
-    if (has_partition_tables_)
-      result.insert(result.end(), {partition_log_table, partition_rows_table});
-    return result;
+    if (!has_partition_tables_)
+      return {};
+    return {partition_log_table};
   }
 
   void save_and_shrink() {
@@ -361,63 +318,6 @@ private:
       if (options_.compacts && !saver_.stopping()
           && (table == system_table || has_partition_tables_))
         shrinker.step(checkpoint_session_, steady::now());
-  }
-
-  /// In `start`, a failure shows when the table is opened.
-  int create_table(table_id table) {
-    auto config = table_config(options_, table);
-    auto create = [&](const std::string& uri) {
-      return upkeep_session_->create(upkeep_session_, uri.c_str(),
-                                     config.c_str());
-    };
-    if (int code = create(table_uri(table)); code != 0)
-      return code;
-    // A power cut can leave a new table without its column group, which
-    // creating the table again does not add.
-    auto group = "colgroup:" + table_name(table);
-    std::string found;
-    int code = read_metadata(upkeep_session_, group, found);
-    return code == WT_NOTFOUND ? create(group) : code;
-  }
-
-  /// LSM trees make a missing file anew, empty, when they are opened: so
-  /// compare WiredTiger's list with the directory before.
-  failure find_missing_file() {
-    failure error;
-    int code = visit_metadata(
-      upkeep_session_, [&](const std::string& uri, std::string_view) {
-        if (!error.empty() || uri.rfind(file_scheme, 0) != 0)
-          return;
-        auto path = options_.directory + "/" + uri.substr(file_scheme.size());
-        if (!file_exists(path))
-          error = {failure_kind::damage, path + " is missing"};
-        // The old tables of a store that is being converted are stale.
-        else if (!has_sorted_runs() && uri.rfind("file:log.", 0) == 0)
-          error = options_.directory
-                  + " has sorted runs, but its LAYOUT file does not say so: "
-                    "recreate the file as described in "
-                    "docs/internals/format/keys.md";
-      });
-    if (code != 0)
-      error = connection_->explain(
-        "the list of files in " + options_.directory + " cannot be read", code);
-    return error;
-  }
-
-  failure open_tables() {
-    wiredtiger_session probe{*connection_, connection_->open_session(),
-                             options_.shards};
-    auto tables = record_trees();
-    tables.push_back(system_table);
-    for (auto table : tables) {
-      int code = probe.open_table(table);
-      if (code != 0)
-        return connection_->explain("table " + table_name(table) + " in "
-                                      + options_.directory
-                                      + " cannot be opened",
-                                    code);
-    }
-    return {};
   }
 
   void flush_locked(bool sync) {
@@ -463,13 +363,10 @@ private:
   std::atomic<uint64_t> logged_at_save_{0};
   std::map<table_id, tree_shrinker> shrinkers_;
   wiredtiger_file_watch missing_files_;
-  /// Writes checkpoints that make room, and runs the shrinkers, the watch and
-  /// the steps of `rows_`.
+  /// Writes checkpoints that make room, and runs the shrinkers and the watch.
   background_worker saver_;
-  /// The record tables, unless they are trees.
+  /// Null only while the engine is destroyed.
   std::unique_ptr<run_store> runs_;
-  /// Exists with `runs_`.
-  std::unique_ptr<row_store> rows_;
   /// Null unless `options_.compacts`.
   std::unique_ptr<store_upkeep> upkeep_;
 };
@@ -479,7 +376,7 @@ std::unique_ptr<wiredtiger_connection>
 open_with_file_ids(const wiredtiger_options& options, failure& error) {
   for (int attempt = 1;; ++attempt) {
     auto result = wiredtiger_connection::open(options, error);
-    if (!result || options.type != table_type::runs || !options.compacts)
+    if (!result || !options.compacts)
       return result;
     auto* session = result->open_session();
     COVEY_CHECK(session != nullptr);
@@ -505,17 +402,18 @@ open_with_file_ids(const wiredtiger_options& options, failure& error) {
 
 } // namespace
 
-std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& requested,
+std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& options,
                                         failure& error) {
-  auto options = requested;
   if (options.shards == 0 || options.shards > max_marked_shards) {
     error = "storage.shards is " + std::to_string(options.shards)
             + ": it must be between 1 and " + std::to_string(max_marked_shards);
     return nullptr;
   }
   error = {};
-  auto state = prepare_store(options, error);
-  if (!state)
+  auto state = prepare_store(options, stored_format(options.directory), error);
+  if (state)
+    error = reject_old_tables(options.directory);
+  if (!state || !error.empty())
     return nullptr;
   auto connection = open_with_file_ids(options, error);
   if (!connection)

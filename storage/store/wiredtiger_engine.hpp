@@ -1,4 +1,4 @@
-// Opens the engine on WiredTiger.
+// Assembles the engine from WiredTiger, the sorted runs and their upkeep.
 
 #pragma once
 
@@ -12,8 +12,8 @@ namespace covey::storage {
 
 /// Opens or creates the store in `options.directory`, running recovery. Nothing
 /// but `error` if it cannot be used: no permission, another process, another
-/// number of shards or type than at creation, damaged or missing files, a disk
-/// too full to recover.
+/// number of shards than at creation, damaged or missing files, a disk too full
+/// to recover, or a layout that must be rewritten first.
 ///
 /// When WiredTiger panics later the line is logged and the process ends at once
 /// with exit code 70 (EX_SOFTWARE), before any acknowledgement. If the cause is

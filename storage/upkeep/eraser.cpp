@@ -46,17 +46,15 @@ int touch_system_table(WT_SESSION* session) {
 } // namespace
 
 eraser::eraser(const upkeep_context& context) : context_(context) {
-  if (context.runs == nullptr)
-    return;
-  total_bytes_ = context.runs->disk_bytes();
-  merged_before_ = context.runs->merged_bytes();
-  context.runs->request_erasure();
+  total_bytes_ = context.runs.disk_bytes();
+  merged_before_ = context.runs.merged_bytes();
+  context.runs.request_erasure();
 }
 
 std::string eraser::describe_wait() const {
   if (context_.connection.disk_full)
     return "its disk is full; free some space";
-  for (const auto* table : context_.run_tables())
+  for (const auto* table : context_.runs.all_tables())
     if (!table->view()->runs->unrepaired_damage().empty())
       return "a damaged block is not repaired; start any member that is down, "
              "and see the node's log";
@@ -90,9 +88,9 @@ bool eraser::step(WT_SESSION* session, const std::atomic<bool>& stopping,
   out.total_bytes = out.done_bytes = total_bytes_;
   out.obstacle = describe_wait();
   if (phase_ == phase::merging) {
-    if (context_.runs != nullptr && context_.runs->is_erasing()) {
-      out.done_bytes = std::min(total_bytes_,
-                                context_.runs->merged_bytes() - merged_before_);
+    if (context_.runs.is_erasing()) {
+      out.done_bytes
+        = std::min(total_bytes_, context_.runs.merged_bytes() - merged_before_);
       return false;
     }
     phase_ = phase::wiping;
@@ -122,9 +120,6 @@ bool eraser::step(WT_SESSION* session, const std::atomic<bool>& stopping,
     next_attempt_ = std::chrono::steady_clock::now() + log_removal_delay;
     return false;
   }
-  if (context_.options.type == table_type::lsm)
-    out.obstacle = "its records are in LSM tables, which cannot be erased; set "
-                   "storage.table-type to runs, and restart the node";
   return true;
 }
 

@@ -105,8 +105,7 @@ int wipe_tracked_files(const upkeep_context& context, WT_SESSION* session,
   int code = session->checkpoint(session, nullptr);
   std::deque<free_blocks> files;
   for (auto table : context.trees())
-    if (code == 0
-        && (context.options.type != table_type::lsm || !holds_records(table)))
+    if (code == 0)
       code
         = files
             .emplace_back(context.options.directory, table_name(table) + ".wt")

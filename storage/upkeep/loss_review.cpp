@@ -92,7 +92,7 @@ void loss_review::step(WT_SESSION* session, const std::atomic<bool>& stopping) {
   auto began = clock::now();
   if (segment_damage::latest_number() == 0 || began < next_review_)
     return;
-  for (const auto* table : context_.run_tables()) {
+  for (const auto* table : context_.runs.all_tables()) {
     auto view = table->view();
     const auto& runs = view->runs->manifest.runs;
     for (size_t run = 0; run < runs.size(); ++run)

@@ -24,13 +24,12 @@ void scrubber::begin_if_due(WT_SESSION* session, uint64_t now_s) {
   next_check_ = clock::now() + std::chrono::seconds{interval_s / 256};
   std::deque<source> all;
   uint64_t bytes = 0;
-  for (const auto* table : context_.run_tables()) {
+  for (const auto* table : context_.runs.all_tables()) {
     auto runs = table->view()->runs;
     for (const auto& run : runs->manifest.runs)
       for (const auto& info : run.segments) {
         bytes += info.bytes;
-        // A conversion reads its old table anyway.
-        if (info.id >= record_.next_segment && !info.is_unconverted())
+        if (info.id >= record_.next_segment)
           all.push_back({table, info.id});
       }
   }

@@ -25,8 +25,7 @@ uint64_t seconds_since(uint64_t then_s) {
 
 store_upkeep::store_upkeep(upkeep_context context)
   : context_(std::move(context)), salt_(std::random_device{}()),
-    session_(context_.connection, context_.connection.open_session(),
-             context_.options.shards),
+    session_(context_.connection),
     record_(upkeep_record::load(context_.options.directory)),
     published_(record_) {
   thread_.start("covey.upkeep", [this] {
@@ -48,7 +47,7 @@ erasure_progress store_upkeep::progress() const {
   std::lock_guard<std::mutex> lock{mutex_};
   auto result = progress_;
   result.is_due
-    = !result.is_running && context_.options.type != table_type::lsm
+    = !result.is_running
       && core::runs::is_erasure_due(seconds_since(published_.erased_s),
                                     context_.options.erase_interval_s, salt_);
   return result;

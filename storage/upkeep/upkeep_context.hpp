@@ -14,17 +14,11 @@ namespace covey::storage {
 struct upkeep_context {
   const wiredtiger_options& options;
   wiredtiger_connection& connection;
-  /// Null unless the record tables are sorted runs.
-  run_store* runs = nullptr;
+  run_store& runs;
   /// Returns the tables that are WiredTiger's own trees.
   std::function<std::vector<table_id>()> trees;
   /// Syncs WiredTiger's log.
   std::function<void()> sync;
-
-  std::vector<const run_table*> run_tables() const {
-    return runs != nullptr ? runs->all_tables()
-                           : std::vector<const run_table*>{};
-  }
 };
 
 } // namespace covey::storage

@@ -38,29 +38,13 @@ uint64_t memtables_mb(const wiredtiger_options& options) {
 }
 
 uint64_t wiredtiger_cache_mb(const wiredtiger_options& options) {
-  // An LSM table that is being converted does not open with less.
-  constexpr uint64_t lsm_needs_mb = 34;
-  if (options.type != table_type::runs)
-    return options.cache_mb;
+  // A small cache is not reduced further for the memtables.
+  constexpr uint64_t small_cache_mb = 34;
   return std::max(options.cache_mb - memtables_mb(options),
-                  std::min(options.cache_mb, lsm_needs_mb));
+                  std::min(options.cache_mb, small_cache_mb));
 }
 
 } // namespace
-
-const char* to_string(table_type x) {
-  switch (x) {
-    case table_type::btree:
-      return "btree";
-    case table_type::lsm:
-      return "lsm";
-    case table_type::runs:
-      return "runs";
-    case table_type::automatic:
-      return "auto";
-  }
-  return "invalid";
-}
 
 const char* to_string(compression x) {
   switch (x) {
@@ -139,19 +123,12 @@ std::string config_for_tools(const wiredtiger_options& options) {
   return result;
 }
 
-std::string table_config(const wiredtiger_options& options, table_id table) {
-  auto result
-    = "key_format=u,value_format=u,leaf_page_max="
-      + std::to_string(options.leaf_page_kb)
-      + "KB,internal_page_max=16KB,leaf_key_max=4KB,leaf_value_max=64MB"
-        ",memory_page_max=1MB,access_pattern_hint=random,checksum=on";
-  if (table == system_table || table == partition_log_table)
-    return result + ",type=file";
-  if (options.compressor != compression::none)
-    result += std::string{",block_compressor="} + to_string(options.compressor);
-  if (options.type == table_type::lsm && holds_records(table))
-    return result + ",type=lsm,lsm=(bloom=true)";
-  return result + ",type=file";
+std::string tree_config(const wiredtiger_options& options) {
+  return "key_format=u,value_format=u,leaf_page_max="
+         + std::to_string(options.leaf_page_kb)
+         + "KB,internal_page_max=16KB,leaf_key_max=4KB,leaf_value_max=64MB"
+           ",memory_page_max=1MB,access_pattern_hint=random,checksum=on"
+           ",type=file";
 }
 
 } // namespace covey::storage

@@ -9,8 +9,7 @@
 
 namespace covey::storage {
 
-/// The words of the configuration files: "btree", "none" and so on.
-const char* to_string(table_type x);
+/// The words of the configuration files: "none", "snappy" or "zlib".
 const char* to_string(compression x);
 
 /// "data.3" or "system".
@@ -25,8 +24,8 @@ uint64_t memtable_limit(const wiredtiger_options& options);
 std::string connection_config(const wiredtiger_options& options);
 /// For WT_CONNECTION::reconfigure. It starts the periodic checkpoints.
 std::string checkpoint_config(const wiredtiger_options& options);
-/// For WT_SESSION::create.
-std::string table_config(const wiredtiger_options& options, table_id table);
+/// For WT_SESSION::create of a B-tree.
+std::string tree_config(const wiredtiger_options& options);
 
 /// The content of WiredTiger.basecfg: what another program needs to open the
 /// store without losing its log.

@@ -24,12 +24,8 @@ constexpr uint64_t max_created_trees = 512;
 /// In the first process of a young store, WiredTiger's own IDs stay below this.
 constexpr uint64_t first_reused_id = 2 * max_created_trees;
 
-struct numbered_files {
-  /// By ID.
-  std::map<uint64_t, std::string> uris;
-  /// LSM trees create files all the time.
-  bool has_lsm_tree = false;
-};
+/// URIs by ID.
+using numbered_files = std::map<uint64_t, std::string>;
 
 uint64_t id_in(std::string_view config) {
   return std::strtoull(config_value(config, "id").c_str(), nullptr, 10);
@@ -38,9 +34,8 @@ uint64_t id_in(std::string_view config) {
 int read_file_ids(WT_SESSION* session, numbered_files& out) {
   return visit_metadata(
     session, [&out](const std::string& uri, std::string_view config) {
-      out.has_lsm_tree = out.has_lsm_tree || uri.rfind("lsm:", 0) == 0;
       if (uri.rfind(file_scheme, 0) == 0)
-        out.uris[id_in(config)] = uri;
+        out[id_in(config)] = uri;
     });
 }
 
@@ -61,7 +56,7 @@ int file_creator::find_free_ids(WT_SESSION* session,
   if (int code = read_file_ids(session, files); code != 0)
     return code;
   for (auto id = first_reused_id; id < reserving_id; ++id)
-    if (files.uris.count(id) == 0)
+    if (files.count(id) == 0)
       out.push_back(id);
   return 0;
 }
@@ -106,8 +101,8 @@ int file_creator::renumber_files(WT_SESSION* session) const {
   int code = read_file_ids(session, files);
   if (code == 0)
     code = find_free_ids(session, free);
-  for (auto i = files.uris.lower_bound(reserving_id);
-       code == 0 && i != files.uris.end(); ++i) {
+  for (auto i = files.lower_bound(reserving_id); code == 0 && i != files.end();
+       ++i) {
     if (i->second == reserving_uri)
       continue;
     if (free.empty())
@@ -120,11 +115,10 @@ int file_creator::renumber_files(WT_SESSION* session) const {
 
 bool file_creator::prepare(WT_SESSION* session) {
   numbered_files files;
-  if (read_file_ids(session, files) != 0 || files.has_lsm_tree
-      || add_reserving_file(session) != 0)
+  if (read_file_ids(session, files) != 0 || add_reserving_file(session) != 0)
     return false;
-  auto highest = files.uris.empty() ? 0 : files.uris.rbegin()->first;
-  auto is_prepared = files.uris[reserving_id] == reserving_uri
+  auto highest = files.empty() ? 0 : files.rbegin()->first;
+  auto is_prepared = files[reserving_id] == reserving_uri
                      && highest <= reserving_id + max_created_trees;
   if (!is_prepared) {
     int code = renumber_files(session);

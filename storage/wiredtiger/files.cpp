@@ -16,38 +16,13 @@ namespace {
 
 /// With the number of the format.
 constexpr std::string_view layout_name = "covey store ";
-constexpr std::string_view layout_title = "covey store 1";
-/// Releases without sorted runs would serve stale data, and refuse this title.
-constexpr std::string_view runs_layout_title = "covey store 2";
-/// The same for the rows of linearizable keyspaces.
-constexpr std::string_view rows_layout_title = "covey store 3";
 
 /// What is fixed at creation, by the names of its knobs.
 std::vector<std::pair<std::string, std::string>>
-fixed_knobs(const wiredtiger_options& options) {
+fixed_knobs(const wiredtiger_options& options, const store_format& format) {
   return {{"storage.shards", std::to_string(options.shards)},
-          {"storage.table-type", to_string(options.type)},
+          {"storage.table-type", std::string{format.table_type}},
           {"storage.compression", to_string(options.compressor)}};
-}
-
-std::string layout_text(const wiredtiger_options& options,
-                        std::string_view runs_title = runs_layout_title) {
-  std::string result{options.type == table_type::runs ? runs_title
-                                                      : layout_title};
-  result += '\n';
-  for (const auto& [knob, value] : fixed_knobs(options))
-    result.append(knob).append(" ").append(value).append("\n");
-  return result;
-}
-
-/// The table type that a LAYOUT file names, or `runs` if it names none.
-table_type stored_type(const std::string& text) {
-  std::istringstream in{text};
-  for (std::string word; in >> word;)
-    for (auto type : {table_type::btree, table_type::lsm})
-      if (word == to_string(type))
-        return type;
-  return table_type::runs;
 }
 
 /// Whether a store in `directory` can have been created with `value`.
@@ -55,32 +30,29 @@ bool is_possible_layout(const std::string& directory, const std::string& knob,
                         const std::string& value) {
   if (knob == "storage.shards")
     return value == std::to_string(stored_shards(directory).value_or(0));
-  if (knob == "storage.table-type")
-    return value == to_string(stored_type(value));
-  return value == to_string(compression::none)
-         || value == to_string(compression::snappy)
-         || value == to_string(compression::zlib);
+  return knob == "storage.compression"
+         && (value == to_string(compression::none)
+             || value == to_string(compression::snappy)
+             || value == to_string(compression::zlib));
 }
 
-bool check_layout(const wiredtiger_options& options, const std::string& path,
-                  const std::string& text, failure& error) {
+bool check_layout(const wiredtiger_options& options, const store_format& format,
+                  const std::string& path, const std::string& text,
+                  failure& error) {
   std::istringstream in{text};
   std::string title;
   std::getline(in, title);
-  auto known = title == layout_title || title == runs_layout_title
-               || title == rows_layout_title;
+  auto known = title == format.title;
   if (!known && !in.eof()
       && title.compare(0, layout_name.size(), layout_name) == 0) {
     error = path + " specifies the unsupported format \"" + title
             + "\": run the coveyd version that wrote it";
     return false;
   }
-  auto has_runs = stored_type(text) == table_type::runs;
-  for (const auto& [knob, value] : fixed_knobs(options)) {
+  for (const auto& [knob, value] : fixed_knobs(options, format)) {
     std::string name;
     std::string created;
-    if (!known || has_runs == (title == layout_title)
-        || !(in >> name >> created) || name != knob
+    if (!known || !(in >> name >> created) || name != knob
         || (created != value
             && !is_possible_layout(options.directory, knob, created))) {
       error = {failure_kind::damage,
@@ -95,44 +67,6 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
     }
   }
   return true;
-}
-
-/// The old tables are removed only when all their rows have been copied.
-bool has_room_to_convert(const wiredtiger_options& options, failure& error) {
-  auto needed = options.min_free_mb << 20;
-  std::error_code code;
-  for (const auto& entry :
-       std::filesystem::directory_iterator{options.directory, code})
-    if (entry.path().filename().string().rfind("data.", 0) == 0) {
-      auto size = entry.file_size(code);
-      needed += code ? 0 : size;
-    }
-  auto free = free_bytes(options.directory).value_or(needed);
-  if (free < needed)
-    error = "converting the store in " + options.directory
-            + " to sorted runs needs " + std::to_string((needed >> 20) + 1)
-            + " MB of free disk space, but " + std::to_string(free >> 20)
-            + " MB are free: free some space, or set storage.table-type to "
-              "auto; the store is unchanged";
-  return free >= needed;
-}
-
-/// Checks the LAYOUT file of an existing store, and settles its table type.
-bool adopt_layout(wiredtiger_options& options, const std::string& path,
-                  const std::string& text, failure& error) {
-  auto stored = stored_type(text);
-  auto wants_runs = options.type == table_type::runs;
-  if (wants_runs || options.type == table_type::automatic)
-    options.type = stored;
-  return check_layout(options, path, text, error);
-}
-
-/// From here on the store cannot go back to a release without sorted runs.
-bool start_conversion(wiredtiger_options& options, const std::string& path,
-                      failure& error) {
-  options.type = table_type::runs;
-  return has_room_to_convert(options, error)
-         && replace_file(path, layout_text(options), error);
 }
 
 bool has_log(const std::string& directory) {
@@ -151,10 +85,6 @@ std::string missing_file(const wiredtiger_options& options, bool used) {
                                  "WiredTiger.wt"};
   if (used)
     names.push_back(table_name(system_table) + ".wt");
-  // The files of LSM trees and runs are numbered, and are checked later.
-  if (used && options.type == table_type::btree)
-    for (uint32_t shard = 0; shard < options.shards; ++shard)
-      names.push_back(table_name(shard) + ".wt");
   const std::filesystem::path folder{directory};
   for (const auto& name : names)
     if (!file_exists((folder / name).string()))
@@ -201,7 +131,8 @@ std::optional<uint32_t> stored_shards(const std::string& directory) {
   if (auto marks = marker_file::open(directory, ignored);
       marks && marks->read())
     return static_cast<uint32_t>(marks->read()->flushed.size());
-  std::istringstream in{read_file(directory + "/LAYOUT", ignored).value_or("")};
+  std::istringstream in{
+    read_file(directory + "/" + layout_file, ignored).value_or("")};
   uint32_t shards = 0;
   for (std::string word; in >> word;)
     if (word == "storage.shards" && in >> shards && shards > 0
@@ -210,28 +141,21 @@ std::optional<uint32_t> stored_shards(const std::string& directory) {
   return std::nullopt;
 }
 
-table_type stored_table_type(const std::string& directory) {
-  failure ignored;
-  return stored_type(read_file(directory + "/LAYOUT", ignored).value_or(""));
-}
-
-bool has_rows_in_runs(const std::string& directory) {
-  failure ignored;
-  auto text = read_file(directory + "/LAYOUT", ignored).value_or("");
-  return text.substr(0, text.find('\n')) == rows_layout_title;
-}
-
-failure record_rows_in_runs(const wiredtiger_options& options) {
+failure write_layout(const wiredtiger_options& options,
+                     const store_format& format) {
+  auto text = std::string{format.title} + '\n';
+  for (const auto& [knob, value] : fixed_knobs(options, format))
+    text.append(knob).append(" ").append(value).append("\n");
   failure error;
-  replace_file(options.directory + "/LAYOUT",
-               layout_text(options, rows_layout_title), error);
+  replace_file(options.directory + "/" + layout_file, text, error);
   return error;
 }
 
-std::optional<store_state> prepare_store(wiredtiger_options& options,
+std::optional<store_state> prepare_store(const wiredtiger_options& options,
+                                         const store_format& format,
                                          failure& error) {
   const auto& directory = options.directory;
-  auto layout_path = directory + "/LAYOUT";
+  auto layout_path = directory + "/" + layout_file;
   bool used = file_exists(directory + "/" + marker_file::name);
   auto damage_path = directory + "/" + damage_file;
   failure unread;
@@ -249,11 +173,8 @@ std::optional<store_state> prepare_store(wiredtiger_options& options,
   auto layout = read_file(layout_path, error);
   if (!error.empty())
     return std::nullopt;
-  auto wants_runs = options.type == table_type::runs && options.compacts;
-  if (!layout && options.type == table_type::automatic)
-    options.type = table_type::runs;
   if (layout) {
-    if (!adopt_layout(options, layout_path, *layout, error))
+    if (!check_layout(options, format, layout_path, *layout, error))
       return std::nullopt;
   } else if (used) {
     error = {failure_kind::damage, layout_path + " is missing"};
@@ -263,7 +184,7 @@ std::optional<store_state> prepare_store(wiredtiger_options& options,
             + " contains a WiredTiger database that covey did not create: use "
               "a different directory";
     return std::nullopt;
-  } else if (!replace_file(layout_path, layout_text(options), error)) {
+  } else if (error = write_layout(options, format); !error.empty()) {
     return std::nullopt;
   }
   // Tables are made after the turtle file: without it they would be forgotten.
@@ -277,9 +198,6 @@ std::optional<store_state> prepare_store(wiredtiger_options& options,
     error = {failure_kind::damage, directory + "/" + missing + " is missing"};
     return std::nullopt;
   }
-  if (wants_runs && options.type != table_type::runs
-      && !start_conversion(options, layout_path, error))
-    return std::nullopt;
   return used ? store_state::used : store_state::created;
 }
 

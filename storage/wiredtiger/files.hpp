@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace covey::storage {
 
@@ -16,26 +17,33 @@ enum class store_state : uint8_t {
   used,
 };
 
+/// What the file LAYOUT says about the format of a store
+/// (docs/internals/format/keys.md).
+struct store_format {
+  std::string_view title;
+  std::string_view table_type;
+};
+
+/// DO NOT CHANGE: release 0.6.0 expects these words.
+inline constexpr store_format current_format{"covey store 3", "runs"};
+
+inline constexpr const char* layout_file = "LAYOUT";
+
 /// Checks the directory, or makes it ready for creation. WiredTiger itself
 /// makes an empty database of one whose files are missing, so this must come
 /// first. Nothing, and `error`, if the directory must not be opened.
-/// Replaces `table_type::automatic` in `options`, and records the start of a
-/// conversion.
-std::optional<store_state> prepare_store(wiredtiger_options& options,
+/// LAYOUT must name `format`, or is written with it if the store is new.
+std::optional<store_state> prepare_store(const wiredtiger_options& options,
+                                         const store_format& format,
                                          failure& error);
+
+/// Replaces LAYOUT, durably.
+failure write_layout(const wiredtiger_options& options,
+                     const store_format& format);
 
 /// The number of shards of the store in `directory`. Nothing if there is no
 /// store, or if its files do not tell: opening it then reports the reason.
 std::optional<uint32_t> stored_shards(const std::string& directory);
-
-/// The table type of the store in `directory`, or `runs` if there is none.
-table_type stored_table_type(const std::string& directory);
-
-/// Whether LAYOUT says that the rows of linearizable keyspaces are in sorted
-/// runs, or are being converted.
-bool has_rows_in_runs(const std::string& directory);
-/// Makes it say so. Release 0.4 refuses the store from then on.
-failure record_rows_in_runs(const wiredtiger_options& options);
 
 /// The store was created with `created`, and `knob` says `value`.
 failure other_layout(const wiredtiger_options& options, const std::string& knob,

@@ -13,9 +13,6 @@ namespace covey::storage {
 
 class failure_log;
 
-/// The structure of the record tables. `automatic` is that of an existing
-/// store, and `runs` for a new one. `runs` converts an existing store.
-enum class table_type : uint8_t { btree, lsm, runs, automatic };
 enum class compression : uint8_t { none, snappy, zlib };
 
 /// Left in the directory by a process that found a damaged page, or a file that
@@ -31,17 +28,13 @@ struct wiredtiger_options {
   uint64_t cache_mb = 256;
   /// Per shard. Zero derives it from `cache_mb`.
   uint64_t memtable_kb = 0;
-  /// False leaves the files as they are: no flushes, merges or conversion. For
+  /// False leaves the files as they are: no flushes or merges. For
   /// reading only, because the memtables would fill up.
   bool compacts = true;
-  /// False keeps the rows of linearizable keyspaces in their B-tree, and makes
-  /// `reshard` put them back there.
-  bool allows_rows_in_runs = true;
   /// False neither writes nor heeds `damage_file`, for checks of the store.
   bool remembers_damage = true;
   /// Is told of every error of a file, whichever thread meets it. May be null.
   std::shared_ptr<failure_log> failures;
-  table_type type = table_type::automatic;
   compression compressor = compression::none;
   /// Page size of leaves; `compression` needs 8 or more to gain anything.
   uint32_t leaf_page_kb = 8;

@@ -7,9 +7,6 @@ namespace covey::storage {
 
 namespace {
 
-/// Besides those of the shards.
-constexpr size_t other_tables = system_table - partition_rows_table + 1;
-
 /// Takes the cursor's position away, whatever happens.
 class position_guard {
 public:
@@ -57,10 +54,9 @@ int visit_rows(WT_CURSOR* cursor, int code, int (*step)(WT_CURSOR*),
 
 } // namespace
 
-wiredtiger_session::wiredtiger_session(wiredtiger_connection& connection,
-                                       WT_SESSION* handle, uint32_t shards)
-  : connection_(connection), handle_(handle), cursors_(shards + other_tables),
-    scans_(shards) {
+wiredtiger_session::wiredtiger_session(wiredtiger_connection& connection)
+  : connection_(connection), handle_(connection.open_session()) {
+  COVEY_CHECK(handle_ != nullptr);
   ++connection_.open_sessions;
 }
 
@@ -246,7 +242,7 @@ status wiredtiger_session::scan(
   COVEY_CHECK(!active_);
   throttle_.admit();
   throttle_.count_page();
-  auto* cursor = holds_records(table) ? scan_of(table) : cursor_of(table);
+  auto* cursor = cursor_of(table);
   if (cursor == nullptr)
     return status::failed;
   position_guard guard{cursor};
@@ -260,7 +256,7 @@ status wiredtiger_session::scan(
 status wiredtiger_session::scan_backwards(
   table_id table, std::string_view from, std::string_view to,
   const std::function<bool(std::string_view, std::string_view)>& visit) {
-  COVEY_CHECK(!active_ && !holds_records(table) && !to.empty());
+  COVEY_CHECK(!active_ && !to.empty());
   throttle_.admit();
   throttle_.count_page();
   auto* cursor = cursor_of(table);
@@ -275,10 +271,8 @@ status wiredtiger_session::scan_backwards(
 }
 
 WT_CURSOR*& wiredtiger_session::cursor_slot(table_id table) {
-  COVEY_CHECK(!holds_records(table) || table < scans_.size());
-  return cursors_[holds_records(table)
-                    ? table
-                    : scans_.size() + (system_table - table)];
+  COVEY_CHECK(table == system_table || table == partition_log_table);
+  return table == system_table ? system_cursor_ : log_cursor_;
 }
 
 int wiredtiger_session::open_table(table_id table) {
@@ -287,17 +281,6 @@ int wiredtiger_session::open_table(table_id table) {
     return 0;
   return handle_->open_cursor(handle_, table_uri(table).c_str(), nullptr,
                               nullptr, &cursor);
-}
-
-WT_CURSOR* wiredtiger_session::scan_of(table_id table) {
-  COVEY_CHECK(table < scans_.size());
-  auto& cursor = scans_[table];
-  if (cursor == nullptr
-      && handle_->open_cursor(handle_, table_uri(table).c_str(), nullptr,
-                              "read_once=true", &cursor)
-           != 0)
-    return nullptr;
-  return cursor;
 }
 
 WT_CURSOR* wiredtiger_session::cursor_of(table_id table) {

@@ -8,18 +8,18 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace covey::storage {
 
+/// Reads and writes the B-trees: `system_table` and `partition_log_table`.
+///
 /// Opens a cursor per table when it is first used and keeps it. No cursor stays
 /// positioned between calls: a position pins old versions in the cache as an
 /// open transaction does.
 class wiredtiger_session final : public session {
 public:
-  /// Takes over `handle`; `connection` must live longer.
-  wiredtiger_session(wiredtiger_connection& connection, WT_SESSION* handle,
-                     uint32_t shards);
+  /// `connection` must live longer.
+  explicit wiredtiger_session(wiredtiger_connection& connection);
   ~wiredtiger_session() override;
 
   status begin() override;
@@ -69,9 +69,6 @@ private:
   WT_CURSOR*& cursor_slot(table_id table);
   /// The table's cursor, or nullptr if it cannot be opened.
   WT_CURSOR* cursor_of(table_id table);
-  /// The same for a scan: what it reads from the disk must not push out of the
-  /// cache what requests read again and again.
-  WT_CURSOR* scan_of(table_id table);
   /// Cursor for a write, or nullptr if the transaction failed, with the reason
   /// in outcome_.
   WT_CURSOR* begin_write(table_id table, std::string_view key);
@@ -82,10 +79,9 @@ private:
   wiredtiger_connection& connection_;
   WT_SESSION* handle_;
   wiredtiger_throttle throttle_{handle_};
-  /// One per shard, then those of the other tables; nullptr until opened.
-  std::vector<WT_CURSOR*> cursors_;
-  /// Of each shard's table.
-  std::vector<WT_CURSOR*> scans_;
+  /// Null until they are opened.
+  WT_CURSOR* system_cursor_ = nullptr;
+  WT_CURSOR* log_cursor_ = nullptr;
   std::optional<wiredtiger_cursor> appender_;
   std::string appended_uri_;
   std::string buffer_;

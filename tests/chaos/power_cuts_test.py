@@ -25,15 +25,6 @@ STEPS = [
     ("sync", "run.*", 3),
     ("unlink", "log.*", 1),
 ]
-CONVERSION_STEPS = [
-    ("sync", "log.rows.*", 1),
-    ("rename", "LAYOUT*", 1),
-    ("write", "run.rows.*", 100),
-    ("sync", "run.rows.*", 3),
-    ("write", "rows.wt", 20),
-    ("sync", "rows.wt", 2),
-    ("sync", "run.rows.*", 3),
-]
 BALLAST_KEYS = 24_000
 
 
@@ -71,38 +62,17 @@ class PowerCutsTest(PowerLossCase):
                 commands = [["GET", f"ballast {x}"] for x in range(i, i + 500)]
                 self.assertEqual(link.run_pipeline(commands), [letter.encode() * 1000] * 500)
 
-    def test_while_linearizable_rows_are_converted_to_sorted_runs(self) -> None:
-        self.create(1)
-        node = self.cluster["n1"]
-        node.knobs["storage.linearizable-runs"] = "false"
-        self.cluster.start()
-        self.start_load()
+    def test_while_linearizable_rows_bypass_the_log(self) -> None:
+        self.start(1)
         self.write_ballast(range(BALLAST_KEYS), "a")
-        self.cut_power(self.any_tear())
-        del node.knobs["storage.linearizable-runs"]
-        for call, name, most in CONVERSION_STEPS:
-            self.run_until(call, name, self.random.randint(1, most), node)
-            self.cut_power(self.any_tear())
-        self.assertEqual(self.restart_and_read(), {})
-        # These write-outs bypass the log.
+        self.check_power_cut(self.any_tear())
         self.write_ballast(range(6000), "b")
         self.check_power_cut(self.any_tear())
-        wait_until(
-            lambda: self.cluster.statistic("n1", "engine.unconverted_row_bytes") == 0,
-            WAIT_SECONDS,
-            "the conversion ends",
-        )
-        # A change of the shards keeps the runs, and the setting restores the B-tree.
-        for title, knob, value in [
-            ("covey store 3", "storage.shards", 3),
-            ("covey store 2", "storage.linearizable-runs", "false"),
-        ]:
-            self.cluster.terminate_all()
-            node.knobs[knob] = value
-            self.assertEqual(self.restart_and_read(), {})
-            self.assertIn(title, (node.data / "LAYOUT").read_text())
-            self.check_ballast(range(6000), "b")
-            self.check_ballast(range(6000, BALLAST_KEYS), "a")
+        self.cluster.terminate_all()
+        self.cluster["n1"].knobs["storage.shards"] = 3
+        self.assertEqual(self.restart_and_read(), {})
+        self.check_ballast(range(6000), "b")
+        self.check_ballast(range(6000, BALLAST_KEYS), "a")
 
     def test_during_the_first_start(self) -> None:
         self.create(3)

@@ -91,6 +91,10 @@ class Node:
                 env=workers | dict(os.environ) | self.environment,
             )
 
+    def file_digests(self) -> dict[str, int]:
+        """Of the data directory, except LOCK, which names the last process that tried it."""
+        return {x.name: hash(x.read_bytes()) for x in self.data.iterdir() if x.name != "LOCK"}
+
     def start_refused(self, **replaced):
         """Starts the node, which must end by itself, and returns how it did."""
         return run_program(self.command(**replaced), seconds=START_SECONDS)

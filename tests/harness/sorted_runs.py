@@ -7,7 +7,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from tests.harness.cluster import Cluster, wait_until
+from tests.harness.cluster import wait_until
 from tests.harness.node import Node
 from tests.harness.resp import Connection
 
@@ -39,16 +39,6 @@ def store_cold_keys(port: int, database: int = 0) -> None:
     writes = (["SET", f"cold:{i}", cold_value(i)] for i in range(COLD_KEYS))
     if (replies := set(run_all(port, writes, database))) != {"+OK"}:
         raise AssertionError(f"the cold keys were not stored: {replies}")
-
-
-def convert(cluster: Cluster, port: int, database: int = 0) -> None:
-    """Stores the cold keys, and waits until every node has its rows in sorted runs."""
-    store_cold_keys(port, database)
-    wait_until(
-        lambda: all("rows is converted to sorted runs" in x.log_text() for x in cluster),
-        WAIT_SECONDS,
-        "the rows are converted",
-    )
 
 
 def flip_bit(path: Path, offset: int) -> None:

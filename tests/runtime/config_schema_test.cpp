@@ -111,9 +111,9 @@ CAF_TEST(types that no knob has are named) {
   CAF_CHECK_EQUAL(problems("[storage]\nshards = 1.5\n"),
                   "storage.shards is a fraction; write a plain whole number, "
                   "0 to 64\n");
-  CAF_CHECK_EQUAL(problems("[storage]\ntable-type = 'lsm'\n"),
-                  "storage.table-type is a word in single quotes; write btree, "
-                  "lsm, runs or auto, in double quotes\n");
+  CAF_CHECK_EQUAL(problems("[storage]\ncompression = 'zlib'\n"),
+                  "storage.compression is a word in single quotes; write none, "
+                  "snappy or zlib, in double quotes\n");
   CAF_CHECK_EQUAL(problems("[log]\nfile = <file:/x>\n"),
                   "log.file is a URI; write text in double quotes\n");
   CAF_CHECK_EQUAL(problems("[cluster]\nmembers = [\"a\", [1], {x = 1}]\n"),

@@ -79,7 +79,7 @@ CAF_TEST(the command line overrides the file) {
   config_file file{std::string{minimal} + "[storage]\ncache-mb = 32\n"};
   auto result = file.parse(
     {"--storage.cache-mb=64", "--node.data-directory=/x/y z",
-     "--node.name=\"n7\"", "--storage.detached-shards",
+     "--node.name=\"n7\"", "--dynamodb.encrypted-disks",
      "--security.insecure=true", "--keyspaces.k.replication=1",
      "--keyspaces.k.policy=lww", "--cluster.members=[\"n7=127.0.0.1:7200\"]"});
   CAF_REQUIRE(result.errors.empty());
@@ -88,7 +88,7 @@ CAF_TEST(the command line overrides the file) {
   CAF_CHECK_EQUAL(config.node.data_directory, "/x/y z");
   CAF_CHECK_EQUAL(config.node.name, "n7");
   CAF_CHECK_EQUAL(config.node.port, 7200);
-  CAF_CHECK(config.storage.detached_shards);
+  CAF_CHECK(config.dynamodb.encrypted_disks);
   CAF_CHECK(config.security.insecure);
   CAF_REQUIRE_EQUAL(config.epoch.keyspaces.size(), 1u);
   CAF_CHECK(config.epoch.keyspaces[0].policy == core::conflict_policy::lww);

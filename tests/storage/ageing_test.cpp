@@ -60,7 +60,6 @@ CAF_TEST(neither new files nor restarts raise the highest file id) {
 CAF_TEST(one process takes the ids below the highest one in turn) {
   open();
   close();
-  options.type = table_type::runs;
   failure error;
   auto connection = wiredtiger_connection::open(options, error);
   CAF_REQUIRE(connection != nullptr);
@@ -153,49 +152,44 @@ CAF_TEST(a removed range leaves the segments while other rows are written) {
 }
 
 CAF_TEST(an erasure clears every kind of file while the tables are written) {
-  for (auto type : {table_type::runs, table_type::btree}) {
-    options.directory += "x";
-    options.type = type;
-    expected.clear();
-    type == table_type::runs ? open_with_runs() : open();
-    auto other = store->open_session();
-    auto change_others = [&](bool deletes) {
-      other->begin();
-      for (table_id id : {table_id{0}, system_table, partition_log_table})
-        for (uint64_t i = 0; i < 400; ++i)
-          deletes ? other->remove(id, key("secret", i))
-                  : other->put(id, key("secret", i), secret + key("-", i));
-      CAF_REQUIRE(other->commit() == status::ok);
-      other->release_files();
-    };
-    change_others(false);
-    fill("secret", 400, secret);
-    store->checkpoint();
-    flush();
-    change_others(true);
-    fill("secret", 400, std::nullopt);
-    store->checkpoint();
-    CAF_REQUIRE_NOT_EQUAL(files_with(secret), "");
+  open_with_runs();
+  auto other = store->open_session();
+  auto change_others = [&](bool deletes) {
+    other->begin();
+    for (table_id id : {table_id{0}, system_table, partition_log_table})
+      for (uint64_t i = 0; i < 400; ++i)
+        deletes ? other->remove(id, key("secret", i))
+                : other->put(id, key("secret", i), secret + key("-", i));
+    CAF_REQUIRE(other->commit() == status::ok);
+    other->release_files();
+  };
+  change_others(false);
+  fill("secret", 400, secret);
+  store->checkpoint();
+  flush();
+  change_others(true);
+  fill("secret", 400, std::nullopt);
+  store->checkpoint();
+  CAF_REQUIRE_NOT_EQUAL(files_with(secret), "");
 
-    std::map<std::string, std::string> entries;
-    std::mt19937_64 random{1};
-    store->erasure()->begin(true, 0);
-    for (int i = 0; store->erasure()->progress().is_running; ++i) {
-      CAF_REQUIRE_LESS(i, 100'000);
-      auto name = key("entry", random() % 2000);
-      write(*other, partition_log_table, name,
-            entries[name] = std::string(random() % 5000, 'e'));
-      if (i % 20 == 0)
-        store->checkpoint();
-      std::this_thread::sleep_for(std::chrono::milliseconds{1});
-    }
-    CAF_CHECK_EQUAL(files_with(secret), "");
-    other.reset();
-    open();
-    CAF_CHECK(has_all_rows());
-    CAF_CHECK(scan(*writer, partition_log_table, "", "")
-              == rows(entries.begin(), entries.end()));
+  std::map<std::string, std::string> entries;
+  std::mt19937_64 random{1};
+  store->erasure()->begin(true, 0);
+  for (int i = 0; store->erasure()->progress().is_running; ++i) {
+    CAF_REQUIRE_LESS(i, 100'000);
+    auto name = key("entry", random() % 2000);
+    write(*other, partition_log_table, name,
+          entries[name] = std::string(random() % 5000, 'e'));
+    if (i % 20 == 0)
+      store->checkpoint();
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
+  CAF_CHECK_EQUAL(files_with(secret), "");
+  other.reset();
+  open();
+  CAF_CHECK(has_all_rows());
+  CAF_CHECK(scan(*writer, partition_log_table, "", "")
+            == rows(entries.begin(), entries.end()));
 }
 
 CAF_TEST(the times of the upkeep survive a restart once they may be stored) {

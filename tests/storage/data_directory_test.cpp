@@ -176,14 +176,11 @@ CAF_TEST(another member is refused) {
   must_open();
 }
 
-CAF_TEST(another number of shards or type or compression names the knob) {
+CAF_TEST(another number of shards or compression names the knob) {
   must_open();
   options.engine.shards = 3;
   must_refuse("storage.shards is 3, but");
   options.engine.shards = 2;
-  options.engine.type = table_type::lsm;
-  must_refuse("storage.table-type is lsm, but");
-  options.engine.type = table_type::runs;
   options.engine.compressor = compression::snappy;
   must_refuse("storage.compression is snappy, but");
   options.engine.compressor = compression::none;
@@ -222,7 +219,6 @@ CAF_TEST(an engine that holds less than was flushed is refused) {
 }
 
 CAF_TEST(a store that lacks flushed commits keeps files that it does not list) {
-  options.engine.type = table_type::runs;
   must_open()->note_flushed({0, 8}, 0);
   auto unlisted = *this / "run.1.99.wt";
   std::ofstream{unlisted} << "may hold the missing commits";
@@ -319,9 +315,9 @@ CAF_TEST(files of a newer version are refused and not damaged) {
           bytes.replace(at, from.size(), to);
         CAF_REQUIRE(replace_file(*this / name, bytes, error));
       };
-  overwrite("LAYOUT", "covey store 2", "covey store 4");
+  overwrite("LAYOUT", "covey store 3", "covey store 4");
   must_refuse("run the coveyd version that wrote it");
-  overwrite("LAYOUT", "covey store 4", "covey store 2");
+  overwrite("LAYOUT", "covey store 4", "covey store 3");
   overwrite("MARKERS", "coveymk1", "coveymk2");
   must_refuse("written by a newer version");
   overwrite("MARKERS", "coveymk2", "coveymk1");
@@ -341,10 +337,8 @@ CAF_TEST(a layout written by hand makes no files missing) {
 
 CAF_TEST(missing files of the engine are refused and nothing is created) {
   for (const auto* name :
-       {"WiredTiger.turtle", "WiredTiger.wt", "WiredTiger", "data.1.wt",
+       {"WiredTiger.turtle", "WiredTiger.wt", "WiredTiger", "log.rows.1.wt",
         "log.1.1.wt", "system.wt", "LAYOUT", "WiredTigerLog.0000000001"}) {
-    options.engine.type
-      = name == std::string{"data.1.wt"} ? table_type::btree : table_type::runs;
     must_open();
     CAF_REQUIRE(fs::remove(*this / name));
     must_refuse(name == std::string{"WiredTigerLog.0000000001"}

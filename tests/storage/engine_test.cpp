@@ -334,7 +334,7 @@ CAF_TEST(a backward scan of the table and its memtables reverses a scan) {
       return std::to_string(random() % 150);
     };
     CAF_REQUIRE(x.store->add_partition_tables() == status::ok);
-    auto table = x.store->open_session();
+    auto table = x.store->open_partition_session();
     row_buffer buffer{1 << 20, 0};
     auto compare = [&] {
       auto view = buffer.view();

@@ -42,13 +42,11 @@ inline subject memory() {
 }
 
 inline subject wiredtiger(const std::string& name, const std::string& directory,
-                          table_type type, compression compressor,
-                          uint64_t memtable_kb = 0) {
+                          compression compressor, uint64_t memtable_kb = 0) {
   wiredtiger_options options;
   options.directory = directory + "/" + name;
   options.shards = 2;
   options.cache_mb = 50;
-  options.type = type;
   options.compressor = compressor;
   options.min_free_mb = 0;
   options.memtable_kb = memtable_kb;
@@ -68,14 +66,9 @@ inline void on_every_engine(const std::function<void(subject&)>& property) {
   const auto& path = directory.path();
   subject subjects[] = {
     memory(),
-    wiredtiger("btree", path, table_type::btree, compression::none),
-    wiredtiger("btree-snappy", path, table_type::btree, compression::snappy),
-    wiredtiger("lsm", path, table_type::lsm, compression::none),
-    wiredtiger("lsm-snappy", path, table_type::lsm, compression::snappy),
-    wiredtiger("runs", path, table_type::runs, compression::none),
-    wiredtiger("small-runs", path, table_type::runs, compression::none, 32),
-    wiredtiger("small-runs-snappy", path, table_type::runs, compression::snappy,
-               32),
+    wiredtiger("runs", path, compression::none),
+    wiredtiger("small-runs", path, compression::none, 32),
+    wiredtiger("small-runs-snappy", path, compression::snappy, 32),
   };
   for (auto& x : subjects) {
     CAF_MESSAGE("engine: " << x.name);

@@ -131,10 +131,6 @@ CAF_TEST(no two rows of the system table share a key) {
         rows.insert(repair_row(shard, target, 5, slot));
       count += 4;
     }
-    for (uint32_t part : {0u, 1u, 256u}) {
-      rows.insert(filter_row(shard, part));
-      ++count;
-    }
     rows.insert(trees_row(shard));
     rows.insert(tree_prefix(shard));
     for (uint16_t slot : {0, 1, 256})
@@ -142,7 +138,6 @@ CAF_TEST(no two rows of the system table share a key) {
     count += 5;
   }
   CAF_CHECK_EQUAL(rows.size(), count);
-  CAF_CHECK(filter_row(3, 255) < filter_row(3, 256));
 }
 
 CAF_TEST(the trees of a shard are the range from its prefix to its end) {

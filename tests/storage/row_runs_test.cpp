@@ -1,21 +1,16 @@
-// The rows of the partitions on real files, while and after they are converted
-// to sorted runs.
+// The rows of the partitions, in sorted runs on real files.
 
 #define CAF_SUITE storage.row_runs
 
 #include "covey/core/runs/empty_ranges.hpp"
-#include "covey/storage/file_system.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
-#include "covey/storage/wiredtiger/files.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
-#include <chrono>
-#include <filesystem>
+#include <fstream>
 #include <map>
 #include <optional>
 #include <random>
 #include <set>
-#include <thread>
 
 namespace row_runs_test {
 
@@ -41,7 +36,7 @@ struct fixture {
     for (uint64_t i = 0; i < keys; ++i)
       all[key(i)] = std::string(700, 'v');
     commit(all);
-    store->checkpoint();
+    CAF_REQUIRE(writer->save_unlogged_rows() == status::ok);
   }
 
   void open() {
@@ -117,45 +112,6 @@ struct fixture {
     CAF_FAIL("no statistic " << name);
   }
 
-  bool is_converted() {
-    return figure("merges") > 0 && figure("unconverted_row_bytes") == 0;
-  }
-
-  /// Reads and writes meanwhile.
-  void convert() {
-    store->allow_rows_in_runs(true);
-    // This wakes the thread that begins the conversion.
-    writer->save_unlogged_rows();
-    for (int i = 0; i < 12'000 && !is_converted(); ++i) {
-      if (i < 100)
-        change_rows();
-      check_reads();
-      std::this_thread::sleep_for(std::chrono::milliseconds{5});
-    }
-    CAF_REQUIRE(is_converted());
-  }
-
-  template <class Condition>
-  void await(Condition holds) {
-    for (int i = 0; i < 12'000 && !holds(); ++i)
-      std::this_thread::sleep_for(std::chrono::milliseconds{5});
-    CAF_REQUIRE(holds());
-  }
-
-  /// Leaves a manifest, but no converted row and the old LAYOUT.
-  void fail_to_begin_conversion() {
-    auto obstacle = options.directory + "/LAYOUT.new";
-    std::filesystem::create_directory(obstacle);
-    store->allow_rows_in_runs(true);
-    writer->save_unlogged_rows();
-    await([this] {
-      return figure("conversion_blocked") == 1;
-    });
-    writer.reset();
-    store.reset();
-    std::filesystem::remove(obstacle);
-  }
-
   temporary_directory directory;
   wiredtiger_options options;
   std::unique_ptr<engine> store;
@@ -192,12 +148,7 @@ CAF_TEST(an empty range never hides a row) {
 
 CAF_TEST_FIXTURE_SCOPE(row_runs, fixture)
 
-CAF_TEST(reads are exact during a conversion and the tree gives space back) {
-  CAF_CHECK(!has_rows_in_runs(options.directory));
-  convert();
-  CAF_CHECK(has_rows_in_runs(options.directory));
-  CAF_CHECK_LESS(std::filesystem::file_size(options.directory + "/rows.wt"),
-                 1U << 20);
+CAF_TEST(reads are exact while rows change) {
   for (int i = 0; i < 300; ++i) {
     change_rows();
     check_reads();
@@ -207,7 +158,6 @@ CAF_TEST(reads are exact during a conversion and the tree gives space back) {
 }
 
 CAF_TEST(unlogged rows last once they are saved and hide no logged ones) {
-  convert();
   commit({{"saved", "1"}}, true);
   CAF_REQUIRE(writer->save_unlogged_rows() == status::ok);
   commit({{"lost", "1"}}, true);
@@ -220,7 +170,6 @@ CAF_TEST(unlogged rows last once they are saved and hide no logged ones) {
 }
 
 CAF_TEST(a write out whose flush fails does not write its rows again) {
-  convert();
   options.compacts = false;
   options.memtable_kb = 16 << 10;
   open();
@@ -243,7 +192,6 @@ CAF_TEST(a write out whose flush fails does not write its rows again) {
 }
 
 CAF_TEST(a queue that is emptied before a flush leaves no markers) {
-  convert();
   CAF_REQUIRE(writer->save_unlogged_rows() == status::ok);
   auto before = figure("memtable_bytes");
   changes popped;
@@ -254,7 +202,6 @@ CAF_TEST(a queue that is emptied before a flush leaves no markers) {
 }
 
 CAF_TEST(a scan finds a row among the markers that an earlier one has passed) {
-  convert();
   changes popped;
   for (uint64_t i = 0; i < 500; ++i)
     popped[key(i)].reset();
@@ -265,7 +212,6 @@ CAF_TEST(a scan finds a row among the markers that an earlier one has passed) {
 }
 
 CAF_TEST(scans in both directions cross long gaps and find rows added there) {
-  convert();
   changes removed;
   for (uint64_t i = 0; i < keys; ++i)
     removed[key(i)] = i % 900 == 5 ? std::optional{"kept"} : std::nullopt;
@@ -278,43 +224,7 @@ CAF_TEST(scans in both directions cross long gaps and find rows added there) {
   CAF_CHECK(has_all_rows());
 }
 
-CAF_TEST(the setting stops a conversion that has failed to begin) {
-  fail_to_begin_conversion();
-  options.allows_rows_in_runs = false;
-  open();
-  CAF_CHECK(!has_rows_in_runs(options.directory));
-  change_rows();
-  options.allows_rows_in_runs = true;
-  open();
-  convert();
-  CAF_CHECK(has_all_rows());
-}
-
-CAF_TEST(deleting frees the tree while a full disk stops its conversion) {
-  fail_to_begin_conversion();
-  options.min_free_mb = free_bytes(options.directory).value() * 7 / 5 >> 20;
-  open();
-  auto tree_bytes = [this] {
-    return std::filesystem::file_size(options.directory + "/rows.wt");
-  };
-  auto before = tree_bytes();
-  changes removed;
-  for (uint64_t i = 0; i < keys * 3 / 4; ++i)
-    removed[key(i)].reset();
-  commit(removed);
-  await([&] {
-    return store->disk_is_full() && tree_bytes() < before * 3 / 4;
-  });
-  CAF_CHECK_EQUAL(figure("merges"), 0U);
-  CAF_CHECK(has_all_rows());
-  options.min_free_mb = 0;
-  open();
-  convert();
-  CAF_CHECK(has_all_rows());
-}
-
-CAF_TEST(a converted store without its manifest is damaged) {
-  convert();
+CAF_TEST(a store without the manifest of its rows is damaged) {
   writer.reset();
   options.compacts = false;
   open();
@@ -323,6 +233,8 @@ CAF_TEST(a converted store without its manifest is damaged) {
   CAF_REQUIRE(writer->commit() == status::ok);
   writer.reset();
   store.reset();
+  // Without this file, the store counts as one whose creation was interrupted.
+  std::ofstream{options.directory + "/MARKERS"}.close();
   failure error;
   CAF_CHECK(open_wiredtiger(options, error) == nullptr);
   CAF_CHECK(error.kind == failure_kind::damage);

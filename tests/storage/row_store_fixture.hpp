@@ -1,4 +1,4 @@
-// A store whose partition rows are in sorted runs, and a model of those rows.
+// A store with rows of partitions, and a model of those rows.
 
 #pragma once
 
@@ -41,16 +41,15 @@ struct row_store_fixture {
     writer = store->open_partition_session();
   }
 
-  /// Stores 4,000 rows of 700 bytes, which become one run.
+  /// Stores 4,000 rows of 700 bytes, as one run of several segments.
   void open_with_runs() {
     open();
-    fill("k", 4000, std::string(700, 'v'));
-    store->checkpoint();
-    store->allow_rows_in_runs(true);
-    writer->save_unlogged_rows();
-    await([this] {
-      return figure("merges") > 0 && figure("unconverted_row_bytes") == 0;
-    });
+    // Only a merge divides a run.
+    for (uint64_t count : {4000, 1}) {
+      fill("k", count, std::string(700, 'v'));
+      flush();
+    }
+    erase();
   }
 
   static std::string key(const std::string& prefix, uint64_t number) {

@@ -81,9 +81,14 @@ inline store_rows sample_rows(uint32_t shards, uint64_t hint_version = 0) {
   return result;
 }
 
+inline std::unique_ptr<session> session_for(engine& store, table_id table) {
+  return table == partition_rows_table ? store.open_partition_session()
+                                       : store.open_session();
+}
+
 inline void put_rows(engine& store, const store_rows& content) {
-  auto session = store.open_session();
   for (const auto& [at, value] : content) {
+    auto session = session_for(store, at.first);
     COVEY_CHECK(session->begin() == status::ok);
     session->put(at.first, at.second, value);
     COVEY_CHECK(session->commit() == status::ok);
@@ -117,13 +122,13 @@ inline store_rows all_rows(engine& store) {
   for (table_id shard = 0; shard < store.shards(); ++shard)
     tables.push_back(shard);
   store_rows result;
-  auto session = store.open_session();
   for (auto table : tables) {
     auto keep = [&](std::string_view key, std::string_view value) {
       result[{table, std::string{key}}] = value;
       return true;
     };
-    COVEY_CHECK(session->scan(table, {}, {}, keep) == status::ok);
+    COVEY_CHECK(session_for(store, table)->scan(table, {}, {}, keep)
+                == status::ok);
   }
   return result;
 }
@@ -132,14 +137,15 @@ inline store_rows all_rows(engine& store) {
 /// describe the store or a whole shard.
 inline bool holds_exactly(engine& store, const store_rows& expected) {
   auto found = all_rows(store);
-  for (const auto& row : {identity_row(), runs_row()})
+  for (const auto& row :
+       {identity_row(), runs_row(), std::string{"manifest/rows"}})
     found.erase({system_table, row});
   for (uint32_t shard = 0; shard < store.shards(); ++shard)
     for (const auto& row :
          {sequence_row(shard), manifest_row(shard), hint_totals_row(shard)})
       found.erase({system_table, row});
-  auto session = store.open_session();
   for (const auto& [at, value] : expected) {
+    auto session = session_for(store, at.first);
     std::string_view stored;
     if (session->get(at.first, at.second, stored) != status::ok
         || stored != value)

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <random>
 #include <thread>
@@ -132,12 +131,6 @@ struct fixture {
   void check_everything() {
     CAF_REQUIRE(scan(*writer, 0, "", "")
                 == rows(expected.begin(), expected.end()));
-  }
-
-  std::string layout() const {
-    std::string title;
-    std::getline(std::ifstream{options.directory + "/LAYOUT"}, title);
-    return title;
   }
 
   temporary_directory directory;
@@ -358,26 +351,6 @@ CAF_TEST(random transactions agree with a map on a full disk) {
   }
 }
 
-CAF_TEST(a conversion without room ends once its rows are deleted) {
-  options.type = table_type::btree;
-  open();
-  fill(0, 1000, 20'000);
-  options.type = table_type::runs;
-  open();
-  options.compacts = false;
-  open();
-  fill(1, 1000, 0);
-  options.compacts = true;
-  // Too little for merges.
-  open_full(20);
-  CAF_CHECK(store->reserve_is_low());
-  wait_until([this] {
-    return figure("unconverted_shards") == 0 && file_bytes("data.") == 0
-           && file_bytes("run.") < 1'000'000;
-  });
-  check_everything();
-}
-
 CAF_TEST(a small row is read without its large neighbour and that only once) {
   open();
   for (uint64_t i = 10; i < 50; ++i)
@@ -406,88 +379,24 @@ CAF_TEST(a manifest that breaks an invariant is reported as damage) {
   CAF_CHECK(error.kind == failure_kind::damage);
 }
 
-CAF_TEST(the tree of linearizable rows shrinks after deletions too) {
+CAF_TEST(the tree of the Raft logs shrinks after deletions too) {
   options.checkpoint_interval_s = 1;
   open();
   CAF_REQUIRE(store->add_partition_tables() == status::ok);
   const std::string value(10'000, 'v');
   for (uint64_t i = 1000; i < 4000; ++i)
-    write(*writer, partition_rows_table, key(i), value);
+    write(*writer, partition_log_table, key(i), value);
   store->checkpoint();
-  CAF_CHECK(file_bytes("rows.") > 30'000'000);
+  CAF_CHECK(file_bytes("raft.") > 30'000'000);
   writer->begin();
   for (uint64_t i = 1000; i < 4000; ++i)
     if (i % 100 != 99)
-      writer->remove(partition_rows_table, key(i));
+      writer->remove(partition_log_table, key(i));
   CAF_REQUIRE(writer->commit() == status::ok);
   wait_until([this] {
-    return file_bytes("rows.") < 18'000'000;
+    return file_bytes("raft.") < 18'000'000;
   });
-  CAF_CHECK_EQUAL(scan(*writer, partition_rows_table, "", "").size(), 30u);
-}
-
-CAF_TEST(an old store stays as it is until it is converted while in use) {
-  for (auto type : {table_type::btree, table_type::lsm}) {
-    expected.clear();
-    options.directory += "x";
-    options.type = type;
-    open();
-    fill(0, 5000, 400);
-    options.type = table_type::automatic;
-    open();
-    CAF_CHECK(!store->has_sorted_runs());
-    CAF_CHECK_EQUAL(layout(), "covey store 1");
-    options.type = table_type::runs;
-    std::mt19937_64 random{2};
-    for (int restart = 0; restart < 3; ++restart) {
-      open();
-      for (int i = 0; i < 100; ++i) {
-        random_transaction(random);
-        check_random_reads(random);
-      }
-      options.type = table_type::automatic;
-    }
-    CAF_CHECK_EQUAL(layout(), "covey store 2");
-    wait_until([this] {
-      return figure("unconverted_shards") == 0 && file_bytes("data.") == 0;
-    });
-    open();
-    check_everything();
-  }
-}
-
-CAF_TEST(an unfinished conversion cannot be undone by editing the layout) {
-  options.type = table_type::btree;
-  open();
-  fill(0, 100, 100);
-  auto path = options.directory + "/LAYOUT";
-  std::filesystem::copy_file(path, path + ".old");
-  options.type = table_type::runs;
-  open();
-  writer.reset();
-  store.reset();
-  std::filesystem::rename(path + ".old", path);
-  // The conversion of so few rows may have removed this file already.
-  std::ofstream{options.directory + "/data.0.wt", std::ios::app}.close();
-  options.type = table_type::automatic;
-  failure error;
-  CAF_CHECK(open_wiredtiger(options, error) == nullptr);
-  CAF_CHECK(error.text.find("has sorted runs") != std::string::npos);
-  CAF_CHECK(error.kind == failure_kind::mend);
-}
-
-CAF_TEST(a conversion without room for a copy is refused and changes nothing) {
-  options.type = table_type::btree;
-  open();
-  writer.reset();
-  store.reset();
-  options.type = table_type::runs;
-  options.min_free_mb
-    = 2 * (std::filesystem::space(options.directory).available >> 20);
-  failure error;
-  CAF_CHECK(open_wiredtiger(options, error) == nullptr);
-  CAF_CHECK(error.text.find("to sorted runs needs") != std::string::npos);
-  CAF_CHECK_EQUAL(layout(), "covey store 1");
+  CAF_CHECK_EQUAL(scan(*writer, partition_log_table, "", "").size(), 30u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,4 +1,4 @@
-// Data far larger than WiredTiger's cache, and space that deletes free.
+// A B-tree far larger than WiredTiger's cache, and space that deletes free.
 
 #define CAF_SUITE storage.wiredtiger_cache
 
@@ -18,11 +18,11 @@ struct fixture {
     wiredtiger_options options;
     options.directory = directory / "store";
     options.cache_mb = 2;
-    options.type = table_type::btree;
     options.min_free_mb = 0;
     failure error;
     store = open_wiredtiger(options, error);
     CAF_REQUIRE_EQUAL(error.text, "");
+    CAF_REQUIRE(store->add_partition_tables() == status::ok);
     user = store->open_session();
   }
   uint64_t statistic(const std::string& name) const {
@@ -30,7 +30,8 @@ struct fixture {
     return std::map<std::string, uint64_t>(all.begin(), all.end()).at(name);
   }
   void put(int key, size_t bytes) const {
-    test::write(*user, 0, std::to_string(key), std::string(bytes, 'v'));
+    test::write(*user, partition_log_table, std::to_string(key),
+                std::string(bytes, 'v'));
   }
 
   test::temporary_directory directory;
@@ -62,7 +63,7 @@ CAF_TEST(transactions far larger than the cache are not rolled back) {
   for (int round = 0; round < 4; ++round) {
     CAF_REQUIRE(user->begin() == status::ok);
     for (int i = 0; i < 60; ++i)
-      user->put(0, std::to_string(i), value);
+      user->put(partition_log_table, std::to_string(i), value);
     CAF_REQUIRE(user->commit() == status::ok);
   }
 }
@@ -77,7 +78,8 @@ CAF_TEST(the space of deleted rows is reported as reusable) {
   auto before = used();
   for (int i = 0; i < 800; ++i) {
     CAF_REQUIRE(user->begin() == status::ok);
-    CAF_REQUIRE(user->remove(0, std::to_string(i)) == status::ok);
+    CAF_REQUIRE(user->remove(partition_log_table, std::to_string(i))
+                == status::ok);
     CAF_REQUIRE(user->commit() == status::ok);
   }
   CAF_CHECK_LESS(used(), before / 2);

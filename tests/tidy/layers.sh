@@ -69,6 +69,17 @@ core_rule dynamodb/rows        'values|cluster/ring|linearizable/rows|dynamodb/(
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
+# The layers of storage/, from the bottom up: the interface and the plain files, and then these
+# folders. Each includes only itself and the layers before it. Folders with | do not know each other.
+lower='core/|storage/[^/]*"'
+grep -HnE '^#include "' storage/*.?pp | grep -vE "#include \"covey/($lower)" && bad=1
+for layer in wiredtiger runs 'partitions|upkeep' migration store; do
+  for folder in $(echo "$layer" | tr '|' ' '); do
+    allow "storage/$folder" "$lower|storage/$folder/" ''
+  done
+  lower="$lower|storage/($layer)/"
+done
+
 # The actors: columns on one base. Only the shard's and Raft's read and write rows, and
 # none knows sockets.
 for column in node access admin gateway coordinator storage linearizable cache cluster repair scaling survey; do
@@ -164,7 +175,7 @@ for layer in common backup import migration description archive dynamodb trigger
   allow client/$layer "$below" ''
 done
 
-for folder in core/*/ actors/*/ client/*/; do
+for folder in core/*/ storage/*/ actors/*/ client/*/; do
   case "$ruled " in
     *" $folder "*) ;;
     *) echo "$folder has no rule; add one to $0" && bad=1 ;;

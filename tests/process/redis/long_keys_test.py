@@ -122,17 +122,15 @@ class LongKeysTest(RedisCase):
         cluster = self.cluster = Cluster(3, {"default": PAGES, "cache": {"policy": "cache"}})
         self.own(cluster)
         self.ports = with_redis(cluster, **{"redis.databases": '["default", "cache"]'})
-        # An outdated file NEW tells n1 that the last release has used its data directory.
+        # A new cluster has no version until all its founders have met.
         cluster["n1"].start()
+        cluster["n2"].start()
         cluster.wait_until_whole()
-        cluster["n1"].terminate()
-        (cluster["n1"].data / "NEW").write_text("1")
-        cluster.start()
         clients = self.client(0), self.client(1)
         for client in clients:
             self.assertIn("limit is 1024", str(reply_or_error(client, "SET", url(0), 1)))
-            self.assertIsNone(client.get(url(0)))
-        self.done(cluster.covey("upgrade", "finish", "--wait-s", WAIT_SECONDS))
+        cluster["n3"].start()
+        cluster.wait_until_whole()
         for client in clients:
             wait_until(
                 lambda: reply_or_error(client, "SET", url(0), 1) is True, WAIT_SECONDS, "a write"

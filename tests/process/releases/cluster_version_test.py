@@ -1,6 +1,7 @@
 """The cluster version and `covey upgrade`. rollback_test.py adds the last release's programs."""
 
 import json
+import socket
 import urllib.request
 
 from tests.harness import releases, skips
@@ -42,8 +43,9 @@ class ClusterVersionTest(ProcessTest):
         cluster = self.first_of_three()
         cluster["n1"].terminate()
         (cluster["n1"].data / "NEW").write_text("1")
-        cluster.start()
-        self.finish(cluster, "--to", OLD, "--wait-s", 50)
+        for node in cluster:
+            node.start("--migrate")
+        cluster.wait_until_whole()
         self.await_version(cluster, OLD)
         wait_until(lambda: stored_levels(cluster) == {OLD_LEVEL}, 60, "the version is stored")
         return cluster
@@ -78,6 +80,31 @@ class ClusterVersionTest(ProcessTest):
         self.restart_only_first(cluster)
         self.await_version(cluster, NEW)
 
+    def test_a_node_without_a_version_stays_new_across_a_rewrite_and_a_failed_start(self):
+        cluster = self.first_of_three()
+        node = cluster["n1"]
+        node.terminate()
+        # This fails after the rewrite, which has started a boot generation.
+        port = PORT_POOL.take()
+        with socket.create_server(("127.0.0.1", port)):
+            outcome = node.start_refused(**{"storage.shards": 5, "redis.port": port})
+        self.assertNotEqual(outcome.code, 0)
+        self.assertIn("storage.shards 5", (node.data / "LAYOUT").read_text())
+        cluster.start()
+        self.await_version(cluster, NEW)
+
+    def test_a_node_that_has_removed_an_absent_founder_starts_again(self):
+        cluster = self.first_of_three()
+        cluster["n2"].start()
+        cluster.wait_until_whole()
+        remove = "remove", "n3", "--force"
+        wait_until(lambda: cluster.covey(*remove).code == 0, 60, "n3 is removed")
+        del cluster.nodes["n3"]
+        cluster.kill_all()
+        cluster.start()
+        self.finish(cluster, "--wait-s", 50)
+        self.await_version(cluster, NEW)
+
     def test_only_finish_raises_the_version_of_an_upgraded_cluster(self):
         cluster = self.upgraded_cluster()
         self.done(cluster.covey("keyspace", "add", "jobs", "--policy", "linearizable"))
@@ -105,7 +132,7 @@ class ClusterVersionTest(ProcessTest):
         self.await_version(cluster, NEW)
         cluster["n3"].terminate()
         (cluster["n3"].data / "MEMBER").unlink()
-        cluster["n3"].start()
+        cluster["n3"].start("--migrate")
         cluster.wait_until_whole()
         self.done(cluster.covey("keyspace", "add", "photos", "--replication", 3))
         wait_until(lambda: cluster.status("n3")["epoch_number"] > 1, 60, "n3 has the change")

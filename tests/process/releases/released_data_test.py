@@ -126,7 +126,20 @@ class ReleasedDataTest(ReleaseCase):
             found += self.probe_versioned_formats()
         self.assertEqual(found, (self.store / "probe.expected").read_text().splitlines())
 
+    def check_refused_without_the_flag(self) -> None:
+        def files() -> dict[str, int]:
+            return {x.name: hash(x.read_bytes()) for x in (self.home / "data/n1").iterdir()}
+
+        before = files()
+        self.start(1, NEW)
+        self.assertEqual(self.running.pop(1).wait(START_SECONDS), 1)
+        self.assertRegex(self.logs(), "covey upgrade finish.*--migrate")
+        self.assertEqual(files(), before)
+
     def test_a_store_of_the_release_reads_the_same(self) -> None:
+        if self.release != releases.RELEASES[-1]:
+            self.check_refused_without_the_flag()
+            self.flags.append("--migrate")
         for number in 1, 2, 3:
             self.start(number, NEW)
         self.wait_until_whole()

@@ -1,11 +1,12 @@
-"""A store in each older storage layout opens with all its data, and takes writes."""
+"""A store in each older storage layout is migrated with all its data, and takes writes."""
 
+import shutil
 import subprocess
 import unittest
 
 from tests.harness import released_layouts
 from tests.harness.cluster import ProcessTest
-from tests.harness.programs import START_SECONDS, wait_until
+from tests.harness.programs import START_SECONDS, run_program
 from tests.harness.released_layouts import FIELDS, KEYS, KEYSPACES, Store
 
 
@@ -25,22 +26,42 @@ class ReleasedLayoutsTest(ProcessTest):
         )
         self.assertEqual(replies, [numbers, numbers, ":2"])
 
-    def check_layout(self, layout: str) -> None:
+    def unpack(self, layout: str) -> Store:
         store = Store()
         self.own(store.cluster)
         archive = released_layouts.archive_of(layout)
         subprocess.run(["tar", "-xf", archive, "-C", store.cluster.home], check=True)
+        return store
+
+    def check_layout(self, layout: str) -> None:
+        store = self.unpack(layout)
+        layout_file = store.node.data / "LAYOUT"
+        before = layout_file.read_text()
+        found = self.done(run_program([*store.node.command(), "--verify"], seconds=START_SECONDS))
+        self.assertRegex(found, rb"shard 0: 2\d{3} records, 0 damaged")
+        self.assertEqual(layout_file.read_text(), before)
         store.start()
         self.check_contents(store)
+        self.assertIn("covey store 3", layout_file.read_text())
+        self.assertEqual([*store.node.data.glob("data.*"), *store.node.data.glob("rows.*")], [])
         for keyspace in KEYSPACES:
             store.run(keyspace, [["SET", "added", keyspace]])
-        for rest in "unconverted_shards", "unconverted_row_bytes":
-            wait_until(lambda: not store.figure(rest), START_SECONDS, f"{rest} is 0")
         store.node.kill()
         store.start()
+        self.assertEqual(store.node.log_text().count("rewrote the store"), 1)
         self.check_contents(store)
         for keyspace in KEYSPACES:
             self.assertEqual(store.run(keyspace, [["GET", "added"]]), [keyspace.encode()])
+
+    def test_a_store_without_room_for_a_copy_stays_as_it_is(self) -> None:
+        store = self.unpack("lsm-tables")
+        before = store.node.file_digests()
+        # An eighth of this reserve is enough to open a store.
+        reserve = min(2 * shutil.disk_usage(store.node.data).free >> 20, 1 << 20)
+        outcome = store.node.start_refused(**{"storage.min-free-mb": reserve})
+        self.assertEqual(outcome.code, 1, outcome)
+        self.assertRegex(outcome.err, "is unchanged: it needs .* MB of free disk space")
+        self.assertEqual(store.node.file_digests(), before)
 
     def test_lsm_tables(self) -> None:
         self.check_layout("lsm-tables")

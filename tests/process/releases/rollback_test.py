@@ -3,12 +3,13 @@ no other step. Afterwards, and in a new cluster, that release's nodes are refuse
 
 import json
 import pathlib
+import subprocess
 import tempfile
 import time
 import unittest
 from typing import Any
 
-from tests.harness import releases, sample_data, skips
+from tests.harness import released_layouts, releases, sample_data, skips
 from tests.harness.any_version import ClusterOfAnyVersion
 from tests.harness.archive import Service, time_text
 from tests.harness.cluster import PORT_POOL, ProcessTest
@@ -95,17 +96,12 @@ class VersionCase(ProcessTest):
     def check_old_node_refuses_directory(self, name: str) -> None:
         """Requires that the node is stopped."""
         node = self.cluster[name]
-
-        def files() -> dict[str, int]:
-            # LOCK holds the ID of the last process that has tried to open the directory.
-            return {x.name: hash(x.read_bytes()) for x in node.data.iterdir() if x.name != "LOCK"}
-
-        before = files()
+        before = node.file_digests()
         node.program = str(self.old / "coveyd")
         outcome = node.start_refused()
         self.assertEqual(outcome.code, 1, outcome)
         self.assertIn("newer version", outcome.err)
-        self.assertEqual(files(), before)
+        self.assertEqual(node.file_digests(), before)
 
     def check_old_node_cannot_join(self) -> None:
         node = self.cluster.add_joiner("late")
@@ -348,6 +344,24 @@ class RedisFormatsTest(VersionCase):
         old, _ = self.start_redis(self.old, self.old)
         for key in keys:
             self.assertEqual(sorted(old.run(["HGETALL", key])), [b"1", b"3", b"a", b"b"])
+
+
+class MigratedStoreTest(VersionCase):
+    def test_the_last_release_opens_a_migrated_store(self) -> None:
+        store = released_layouts.Store()
+        self.own(store.cluster)
+        archive = released_layouts.archive_of("lsm-tables")
+        subprocess.run(["tar", "-xf", archive, "-C", store.cluster.home], check=True)
+        expected = released_layouts.final_values()
+        for i, programs in enumerate([BIN, self.old, BIN]):
+            store.node.program = str(programs / "coveyd")
+            store.start()
+            for keyspace in released_layouts.KEYSPACES:
+                values = store.run(keyspace, [["GET", x] for x in expected])
+                self.assertTrue(values == [x.encode() for x in expected.values()], keyspace)
+                store.run(keyspace, [["SET", f"added {i}", i]])
+            expected[f"added {i}"] = str(i)
+            store.node.terminate()
 
 
 class FoundingTest(VersionCase):

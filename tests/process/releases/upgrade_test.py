@@ -1,5 +1,5 @@
-"""The nodes of a release can be replaced one by one, and one back again, and the upgrade can be
-finished, while clients of both versions keep running. releases.py provides the programs."""
+"""The nodes of the last release can be replaced one by one, and one back again, and the upgrade can
+be finished, while clients of both versions keep running. releases.py provides the programs."""
 
 import contextlib
 import itertools
@@ -14,8 +14,8 @@ from tests.harness import dynamodb, memcached, releases, skips
 from tests.harness.programs import START_SECONDS, run_program, wait_until
 from tests.harness.release_case import DYNAMODB_PORT, MEMCACHED_PORT, NEW, NODES, ReleaseCase
 
-# The keyspaces of these policies in the configuration of a release that has them.
-COUNTER_KEYSPACES = {"linearizable": "jobs", "mergeable": "carts"}
+# A linearizable and a mergeable keyspace of the release's configuration.
+COUNTER_KEYSPACES = "jobs", "carts"
 
 
 class Load(threading.Thread):
@@ -157,19 +157,14 @@ class UpgradeTest(ReleaseCase):
             self.start(number, self.old)
         self.wait_until_whole()
         clients = [Load(self.old, "old"), Load(NEW, "new")]
-        configured = (self.home / "n1.conf").read_text()
-        counted = [name for policy, name in COUNTER_KEYSPACES.items() if policy in configured]
-        counters: list[Counting] = [NativeCounting(x, y) for y in counted for x in (self.old, NEW)]
-        if "[dynamodb]" in configured:
-            counters += [TableCounting(), MemcachedCounting()]
+        counters: list[Counting] = [
+            NativeCounting(x, y) for y in COUNTER_KEYSPACES for x in (self.old, NEW)
+        ]
+        counters += [TableCounting(), MemcachedCounting()]
         threads: list[Load | Counting] = [*clients, *counters]
         for thread in threads:
             thread.start()
             self.addCleanup(thread.over.set)
-        # A policy that the release lacks is refused until all members are upgraded.
-        new_policies = [x for x in COUNTER_KEYSPACES if x not in configured]
-        add = [NEW / "covey", "--node", NODES[0], "keyspace", "add", "--replication", "3"]
-        additions = [[*add, x, "--policy", x] for x in new_policies]
         for number, programs in (1, NEW), (2, NEW), (2, self.old), (2, NEW), (3, NEW):
             # As the page for operators says.
             asked = ["may-stop", f"n{number}", "--wait-s", str(START_SECONDS)]
@@ -177,17 +172,10 @@ class UpgradeTest(ReleaseCase):
                 [NEW / "covey", "--node", ",".join(NODES), *asked], seconds=2 * START_SECONDS
             )
             self.assertEqual(may.code, 0, may.err)
-            for addition in additions:
-                refusal = run_program(addition)
-                self.assertEqual(refusal.code, 5, refusal)
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
             wait_for_progress(threads)
-        # The policies of released versions do not wait for `covey upgrade finish`.
-        for policy, addition in zip(new_policies, additions):
-            wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
-            self.covey(policy, "put", "key", "value")
         self.assertTrue(self.is_unfinished())
         self.covey("default", "upgrade", "finish", "--wait-s", str(START_SECONDS))
         wait_until(lambda: not self.is_unfinished(), START_SECONDS, "the upgrade is finished")
@@ -203,7 +191,7 @@ class UpgradeTest(ReleaseCase):
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     names = loader.getTestCaseNames(UpgradeTest)
-    return unittest.TestSuite(UpgradeTest(x, y) for x in names for y in releases.selected())
+    return unittest.TestSuite(UpgradeTest(x, releases.RELEASES[-1]) for x in names)
 
 
 if __name__ == "__main__":

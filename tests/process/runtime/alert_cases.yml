@@ -271,16 +271,6 @@ tests:
           - {labels: '{alertname="CoveyNodeSick",instance="far",cause="network"}', value: 1}
           - {labels: '{alertname="CoveyNodeSick",instance="starved",cause="cpu"}', value: 1}
 
-  - name: a conversion that stays blocked is reported
-    interval: 1m
-    input_series:
-      - {series: 'covey_engine_conversion_blocked{instance="full"}', values: 1x16}
-      - {series: 'covey_engine_conversion_blocked{instance="freed"}', values: 1x10 0x5}
-    promql_expr_test:
-      - expr: *firing_nodes
-        eval_time: 15m
-        exp_samples: [{labels: '{alertname="CoveyConversionBlocked",instance="full"}', value: 1}]
-
   - name: an import into a large disk is no alert, but steady growth and a nearly full disk are
     interval: 5m
     input_series:

@@ -18,8 +18,8 @@ class StartTest(ProcessTest):
     def refused_to_start(self, node, *words, **knobs):
         return self.refused(node.start_refused(**knobs), 1, *words)
 
-    def one_node(self, table_type="auto"):
-        cluster = self.start_cluster(1, knobs={"storage.table-type": table_type})
+    def one_node(self):
+        cluster = self.start_cluster(1)
         self.done(cluster.covey("put", "key", "value"))
         return cluster
 
@@ -108,13 +108,25 @@ class StartTest(ProcessTest):
     def test_what_is_fixed_at_creation_cannot_be_changed(self):
         cluster = self.one_node()
         cluster["n1"].terminate()
-        for knob, value in [
-            ("storage.table-type", "btree"),
-            ("storage.table-type", "lsm"),
-            ("storage.compression", "snappy"),
+        self.refused_to_start(
+            cluster["n1"], "storage.compression", **{"storage.compression": "snappy"}
+        )
+        cluster.start()
+        self.check_serves(cluster)
+
+    def test_a_retired_setting_accepts_only_its_default(self):
+        cluster = self.one_node()
+        node = cluster["n1"]
+        node.terminate()
+        for knob, default, other in [
+            ("storage.table-type", "auto", "btree"),
+            ("storage.linearizable-runs", "true", "false"),
+            ("storage.detached-shards", "false", "true"),
+            ("storage.split-strings", "true", "false"),
         ]:
             with self.subTest(knob=knob):
-                self.refused_to_start(cluster["n1"], knob, **{knob: value})
+                self.refused_to_start(node, knob, "remove the setting", **{knob: other})
+            node.knobs[knob] = default
         cluster.start()
         self.check_serves(cluster)
 
@@ -122,7 +134,7 @@ class StartTest(ProcessTest):
         for name in [
             "WiredTiger.turtle",
             "WiredTiger.wt",
-            "data.0.wt",
+            "log.rows.1.wt",
             "log.0.1.wt",
             "system.wt",
             "MARKERS",
@@ -130,7 +142,7 @@ class StartTest(ProcessTest):
         ]:
             for stop in ("kill", "terminate"):
                 with self.subTest(name=name, after=stop):
-                    cluster = self.one_node("btree" if name == "data.0.wt" else "auto")
+                    cluster = self.one_node()
                     getattr(cluster["n1"], stop)()
                     (cluster["n1"].data / name).unlink()
                     error = self.refused_to_start(cluster["n1"], name)

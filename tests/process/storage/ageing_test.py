@@ -89,7 +89,7 @@ class AgeingTest(RedisCase):
         settings = sorted_runs.SMALL_CACHE | {"redis.databases": json.dumps(list(KEYSPACES))}
         port = with_redis(cluster, **settings)["n1"]
         dynamodb.start_serving(cluster)
-        sorted_runs.convert(cluster, port)
+        sorted_runs.store_cold_keys(port)
         figures = []
         for cycle in range(CYCLES):
             self.write_and_delete(port, cycle)

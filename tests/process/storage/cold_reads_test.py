@@ -28,7 +28,6 @@ class ColdCase(ProcessTest):
         knobs = {
             "runtime.workers": self.workers,
             "storage.cache-mb": 16,
-            "storage.table-type": "runs",
             # The sweeper repeats its scans on the event loop, from the page cache.
             "repair.purge-rows-per-s": 0,
             # Counting would fill the caches before the tests read.

@@ -74,12 +74,10 @@ class Load(threading.Thread):
 
 
 class DamagedBlocksTest(RedisCase):
-    def start_converted(self, size, settings, keyspaces=LINEARIZABLE):
+    def start_filled(self, size, settings, keyspaces=LINEARIZABLE):
         cluster, ports = self.start_redis(size, keyspaces, **settings)
-        if keyspaces is LINEARIZABLE:
-            sorted_runs.convert(cluster, ports["n1"])
-        else:
-            sorted_runs.store_cold_keys(ports["n1"])
+        sorted_runs.store_cold_keys(ports["n1"])
+        if keyspaces is not LINEARIZABLE:
             self.done(cluster.covey("repair"))
         self.done(cluster.covey("compact"))
         return cluster, ports
@@ -88,10 +86,10 @@ class DamagedBlocksTest(RedisCase):
         return sum(cluster.statistic(x.name, statistic) for x in cluster)
 
     def test_random_bits_on_all_nodes_fail_no_request_and_change_no_replica(self):
-        self.check_random_bits(*self.start_converted(3, SCRUBBED))
+        self.check_random_bits(*self.start_filled(3, SCRUBBED))
 
     def test_random_bits_in_leaderless_records_do_the_same(self):
-        self.check_random_bits(*self.start_converted(3, SCRUBBED, LEADERLESS))
+        self.check_random_bits(*self.start_filled(3, SCRUBBED, LEADERLESS))
 
     def check_random_bits(self, cluster, ports):
         loads = [Load(port, name) for name, port in ports.items()]
@@ -216,7 +214,7 @@ class DamagedBlocksTest(RedisCase):
         self.restart_and_await_repairs(cluster, ports, older | newer | filler)
 
     def test_only_a_key_without_a_good_copy_fails_and_is_reported(self):
-        cluster, ports = self.start_converted(3, sorted_runs.SMALL_CACHE)
+        cluster, ports = self.start_filled(3, sorted_runs.SMALL_CACHE)
         for number, node in enumerate(cluster):
             sorted_runs.damage_cold_key(node, number)
             sorted_runs.damage_cold_key(node, 1000)
@@ -240,7 +238,7 @@ class DamagedBlocksTest(RedisCase):
         self.assertEqual(self.total(cluster, "engine.damaged_ranges"), 0)
 
     def test_a_leaderless_key_without_a_good_copy_fails_until_the_keyspace_is_emptied(self):
-        cluster, ports = self.start_converted(3, sorted_runs.SMALL_CACHE, LEADERLESS)
+        cluster, ports = self.start_filled(3, sorted_runs.SMALL_CACHE, LEADERLESS)
         cluster.terminate_all()
         for node in cluster:
             sorted_runs.damage_cold_key(node, 1000)
@@ -260,7 +258,7 @@ class DamagedBlocksTest(RedisCase):
 
     def test_a_leaderless_repair_waits_for_the_replica_with_the_newest_copy(self):
         settings = SCRUBBED | {"hints.target-mb": 0, "repair.interval-s": 86400}
-        cluster, ports = self.start_converted(3, settings, LEADERLESS)
+        cluster, ports = self.start_filled(3, settings, LEADERLESS)
         cluster["n3"].terminate()
         newest = cold_value(COLD_KEYS)
         self.assertEqual(run_all(ports["n1"], [["SET", "cold:1", newest]]), ["+OK"])
@@ -308,7 +306,7 @@ class DamagedBlocksTest(RedisCase):
         self.assertEqual(run_all(ports["n3"], reads), [b"%d" % i for i in range(50)] * 2)
 
     def test_a_leaderless_repair_does_not_wait_for_a_member_that_is_replaced(self):
-        cluster, ports = self.start_converted(3, SCRUBBED, LEADERLESS)
+        cluster, ports = self.start_filled(3, SCRUBBED, LEADERLESS)
         cluster.terminate_all()
         sorted_runs.damage_cold_key(cluster["n1"], 1000)
         shutil.rmtree(cluster["n3"].data)
@@ -332,7 +330,7 @@ class DamagedBlocksTest(RedisCase):
         )
 
     def test_a_leader_that_cannot_read_its_own_counters_serves_after_the_repair(self):
-        cluster, ports = self.start_converted(3, sorted_runs.SMALL_CACHE)
+        cluster, ports = self.start_filled(3, sorted_runs.SMALL_CACHE)
         cluster.terminate_all()
         # Every segment of two nodes is unreadable, with the settings and counters in it.
         for name in "n1", "n2":
@@ -350,7 +348,7 @@ class PowerCutTest(PowerLossCase):
         self.create(3)
         self.cluster.start()
         database = list(KEYSPACES).index("linearizable")
-        sorted_runs.convert(self.cluster, self.ports["n1"], database)
+        sorted_runs.store_cold_keys(self.ports["n1"], database)
         # While the repaired segments are rewritten, and before the first old one is removed.
         for call, count, tear in ("*", self.random.randint(2, 6), "torn"), ("unlink", 1, "lost"):
             self.done(self.cluster.covey("compact"))

@@ -47,9 +47,9 @@ def import_lines():
 class FirstStartTest(ProcessTest):
     def test_a_node_that_is_killed_while_it_creates_its_store_starts_again(self):
         names = ["LOCK", "LAYOUT", "WiredTiger.turtle", "system.wt", "log.0.1.wt", "MARKERS"]
-        for table_type, name in [("auto", x) for x in names] + [("btree", "data.0.wt")]:
+        for name in names:
             with self.subTest(killed_at=name):
-                cluster = Cluster(1, knobs={"storage.table-type": table_type})
+                cluster = Cluster(1)
                 self.own(cluster)
                 node = cluster["n1"]
                 node.start()

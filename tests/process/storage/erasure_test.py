@@ -39,7 +39,7 @@ class ErasureTest(RedisCase):
     def test_compact_erases_all_files_and_says_where_copies_remain(self):
         cluster, ports = self.start_redis(3, KEYSPACES, **DATABASES | sorted_runs.SMALL_CACHE)
         self.store_secrets(ports["n1"])
-        sorted_runs.convert(cluster, ports["n1"])
+        sorted_runs.store_cold_keys(ports["n1"])
         self.delete_secrets(cluster, ports["n1"])
         self.assertNotEqual(self.files_with_secret(*cluster), [])
         copy = cluster.home / f"{cluster['n2'].data.name}.lost-99999999999"

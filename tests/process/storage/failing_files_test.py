@@ -14,10 +14,10 @@ REBUILD_SECONDS = 120
 
 
 class FailingFilesTest(ProcessTest):
-    def start(self, knobs: dict[str, str] | None = None) -> Cluster:
+    def start(self) -> Cluster:
         """Three nodes that have a key; n1 is stopped."""
         keyspaces = {"default": {"policy": "linearizable", "partitions": 2}}
-        cluster: Cluster = self.start_cluster(3, keyspaces, knobs)
+        cluster: Cluster = self.start_cluster(3, keyspaces)
         self.done(cluster.covey("may-stop", "n1", "--wait-s", START_SECONDS))
         self.done(cluster.covey("put", "key", "value"))
         cluster["n1"].terminate()
@@ -51,11 +51,11 @@ class FailingFilesTest(ProcessTest):
         wait_until(lambda: cluster.covey("get", "key").out == b"value", START_SECONDS, "a read")
 
     def test_an_unreadable_table_is_reported_and_rebuilt_once_it_is_no_last_copy(self) -> None:
-        cluster = self.start({"storage.linearizable-runs": "false"})
+        cluster = self.start()
         cluster["n3"].terminate()
         n1 = cluster["n1"]
         n1.knobs["http.port"] = PORT_POOL.take()
-        self.start_failing(cluster, "read", "rows.wt")
+        self.start_failing(cluster, "read", "raft.wt")
         obstacle = "because n3 is not up"
         wait_until(lambda: obstacle in n1.log_text(), REBUILD_SECONDS, "n1 keeps its data")
         self.assertEqual(cluster.statistic("n1", "disk.failing"), 1)

@@ -31,13 +31,6 @@ class OpeningTest(ProcessTest):
     def limited(self, node, *limits):
         return run_program(["prlimit", *limits, *node.command()], seconds=START_SECONDS)
 
-    def test_a_setting_that_the_engine_refuses(self):
-        cluster = self.stopped_cluster(**{"storage.table-type": "lsm"})
-        for _ in range(2):
-            outcome = cluster["n1"].start_refused(**{"storage.cache-mb": 16, "storage.shards": 2})
-            self.refused(outcome, 1, "too small", "[storage]")
-        self.check_untouched(cluster)
-
     def test_limits_of_the_process(self):
         cluster = self.stopped_cluster()
         n1 = cluster["n1"]
@@ -50,18 +43,11 @@ class OpeningTest(ProcessTest):
         self.check_untouched(cluster)
 
     def test_a_stopped_node_tells_whether_its_store_is_sound(self):
-        for table_type, files in ("runs", "run.*.wt"), ("btree", "data.*.wt"):
-            with self.subTest(table_type):
-                self.check_verify(table_type, files)
-
-    def check_verify(self, table_type, files):
         # With this cache, the records fill a memtable.
-        knobs = {"storage.table-type": table_type, "storage.cache-mb": 16}
-        cluster = self.start_cluster(3, knobs=knobs)
+        cluster = self.start_cluster(3, knobs={"storage.cache-mb": 16})
         lines = b"\n".join(b'{"key":"k%d","value":"%s"}' % (i, b"v" * 900) for i in range(3000))
         self.done(cluster.covey("import", "-", *ALL, stdin=lines))
-        if table_type == "runs":
-            wait_until(lambda: cluster.statistic("n1", "engine.segments"), START_SECONDS, "a flush")
+        wait_until(lambda: cluster.statistic("n1", "engine.segments"), START_SECONDS, "a flush")
         n1 = cluster["n1"]
         verify = [*n1.command(), "--verify"]
         self.refused(run_program(verify, seconds=START_SECONDS), 1, "in use")
@@ -72,7 +58,7 @@ class OpeningTest(ProcessTest):
         self.assertEqual(sum(records), 3000)
         self.assertGreater(sum(trees), 1000)
         # A bit in the middle of the data.
-        table = max(n1.data.glob(files), key=lambda x: x.stat().st_size)
+        table = max(n1.data.glob("run.*.wt"), key=lambda x: x.stat().st_size)
         with open(table, "r+b") as file:
             file.seek(table.stat().st_size // 2)
             byte = file.read(1)[0]

@@ -22,19 +22,13 @@ endfunction()
 covey_crash_test(kill 5)
 covey_crash_test(power_loss 6)
 covey_crash_test(control 2)
-covey_crash_test(lsm_kill 5)
-covey_crash_test(lsm_power_loss 5)
 covey_crash_test(first_start 12)
 covey_crash_test(periodic_kill 5)
 covey_crash_test(periodic_power_loss 5)
-covey_crash_test(btree_kill 5)
-covey_crash_test(btree_power_loss 6)
-covey_crash_test(btree_periodic_power_loss 5)
-covey_crash_test(btree_first_start 20)
-set(many_starts storage.crash.first_start storage.crash.btree_first_start)
+set(many_starts storage.crash.first_start)
 
 # Crashes at the first and last call of each kind. With COVEY_EVERY_CRASH_POINT=1, at all.
-foreach(scenario flush merge recovery healing erasure from_btree from_lsm)
+foreach(scenario flush merge recovery healing erasure)
   # The healing lies between the first and the last calls of a start.
   set(points 2)
   if(scenario STREQUAL healing)
@@ -45,17 +39,25 @@ foreach(scenario flush merge recovery healing erasure from_btree from_lsm)
   list(APPEND many_starts storage.crash.steps.${scenario})
 endforeach()
 
-foreach(type runs btree)
-  add_test(NAME storage.crash.reshard.${type}
-           COMMAND covey_crash_reshard ${type} ${disk_model})
-  list(APPEND many_starts storage.crash.reshard.${type})
+add_test(NAME storage.crash.reshard COMMAND covey_crash_reshard sample ${disk_model})
+list(APPEND many_starts storage.crash.reshard)
+
+set(layouts ${PROJECT_SOURCE_DIR}/tests/released/aa2b48a5/layouts)
+add_test(NAME storage.crash.migration COMMAND covey_crash_reshard ${layouts}/lsm-tables.tar.xz ${disk_model})
+list(APPEND many_starts storage.crash.migration)
+foreach(layout rows-in-btree half-converted-shard half-converted-rows)
+  string(REPLACE "-" "_" name storage.crash.migration.${layout})
+  add_test(NAME ${name} COMMAND covey_crash_reshard ${layouts}/${layout}.tar.xz ${disk_model})
+  list(APPEND many_starts ${name})
 endforeach()
 
 get_directory_property(tests TESTS)
 # The preloaded library stands before the sanitizer's.
 set_tests_properties(${tests} PROPERTIES LABELS "process;storage" TIMEOUT 300
   ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
-# With this seed, btree_periodic_power_loss cuts the power in the middle of a table's creation.
+set(migrations ${tests})
+list(FILTER migrations INCLUDE REGEX migration)
+set_tests_properties(${migrations} PROPERTIES TIMEOUT 900)
 # Without COVEY_SEED, the programs draw a seed.
 set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT COVEY_SEED=4009927869)
 # These die at a given write or sync, however long it takes, so they need no real disk. Smaller

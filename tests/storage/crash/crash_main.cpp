@@ -2,7 +2,6 @@
 // another moment, and every row is checked. See `usage` for the modes.
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/wiredtiger/config.hpp"
 #include "covey/tests/storage/crash/checker.hpp"
 #include "covey/tests/storage/crash/model_disk.hpp"
 #include "covey/tests/storage/crash/writer.hpp"
@@ -30,8 +29,7 @@ constexpr const char* usage
     "  control              the disk ignores syncs: must lose something\n"
     "  periodic_kill        fsync switched off, kill -9: nothing lost\n"
     "  periodic_power_loss  fsync switched off: a prefix survives and opens\n"
-    "  first_start          loss of power while the directory is made\n"
-    "The store has sorted runs, unless MODE starts with btree_ or lsm_.\n";
+    "  first_start          loss of power while the directory is made\n";
 
 /// File system calls (or, without the disk model, milliseconds) in which a
 /// writer opens its store.
@@ -48,7 +46,6 @@ struct mode {
   bool may_lose = false;
   /// Every round starts with no directory and ends while it is being made.
   bool first_start = false;
-  table_type type = table_type::runs;
 };
 
 std::vector<mode> all_modes() {
@@ -69,20 +66,12 @@ std::vector<mode> all_modes() {
   result[5].name = "first_start";
   result[5].power_loss = true;
   result[5].first_start = true;
-  for (size_t i = 0, count = result.size(); i < count; ++i)
-    for (auto type : {table_type::btree, table_type::lsm}) {
-      auto x = result[i];
-      x.name = to_string(type) + ("_" + x.name);
-      x.type = type;
-      result.push_back(std::move(x));
-    }
   return result;
 }
 
 directory_options options_of(const mode& x, const std::string& directory) {
   auto result = common_options(directory);
   result.engine.fsync = x.fsync;
-  result.engine.type = x.type;
   return result;
 }
 

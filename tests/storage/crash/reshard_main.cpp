@@ -1,9 +1,11 @@
-// Crashes the rewrite of a store from two shards to three, before the first and
-// the last file system call of each kind and at each step of the swap. After
-// kill -9 and after a power loss, the old or the new store must be complete.
+// Crashes the rewrite of a store, before the first and the last file system
+// call of each kind and at each step of the swap. After kill -9 and after a
+// power loss, the old or the new store must be complete. The store is either a
+// sample that goes from two shards to three, or one of a release that is
+// migrated.
 
 #include "covey/storage/file_system.hpp"
-#include "covey/storage/migration/reshard.hpp"
+#include "covey/storage/migration/store_reader.hpp"
 #include "covey/storage/migration/store_swap.hpp"
 #include "covey/storage/wiredtiger/files.hpp"
 #include "covey/tests/storage/crash/crash_point.h"
@@ -32,19 +34,25 @@ void require(bool holds, const std::string& what) {
     throw std::runtime_error(what);
 }
 
-void rewrite(const std::string& directory) {
-  auto error = reshard(test::sample_options(directory, new_shards), {});
+/// For the member that owns the store.
+directory_options options_of(const std::string& directory, uint32_t shards) {
+  auto result = test::sample_options(directory, shards);
+  failure error;
+  auto marks = marker_file::open(directory, error).value().read().value();
+  result.member = {marks.id_high, marks.id_low};
+  return result;
+}
+
+void rewrite(const std::string& directory, uint32_t shards) {
+  auto error = data_directory::rewrite(options_of(directory, shards), {});
   require(error.empty(), error.text);
 }
 
-/// Starts as a node does, checks every row, and returns the number of shards.
-uint32_t recover_and_check(const std::string& directory) {
-  auto error = recover_from_reshard(directory);
-  require(error.empty(), error.text);
-  require(!has_unfinished_swap(directory), "the staging directory is left");
+/// Checks every row of the sample. Returns whether it has been rewritten.
+bool check_sample(const std::string& directory) {
   auto shards = stored_shards(directory).value_or(0);
-  auto store
-    = data_directory::open(test::sample_options(directory, shards), error);
+  failure error;
+  auto store = data_directory::open(options_of(directory, shards), error);
   require(store != nullptr, error.text);
   require(test::holds_exactly(
             store->engine(),
@@ -54,7 +62,32 @@ uint32_t recover_and_check(const std::string& directory) {
             == old_shards * test::sample_commits_per_shard
                  + test::sample_raft_commits,
           "wrong number of commits");
-  return shards;
+  return shards == new_shards;
+}
+
+/// The records, the Raft logs and the partitions' rows.
+test::store_rows data_of(engine& store) {
+  auto result = test::all_rows(store);
+  result.erase(result.lower_bound({system_table, ""}), result.end());
+  return result;
+}
+
+test::store_rows read_old_store(const std::string& directory) {
+  failure error;
+  auto store = open_store_reader(options_of(directory, 1).engine, error);
+  require(store != nullptr, error.text);
+  return data_of(*store);
+}
+
+/// Checks every row of a release's store. Returns whether it has been migrated.
+bool check_released(const std::string& directory,
+                    const test::store_rows& expected) {
+  failure error;
+  auto store = data_directory::open(options_of(directory, 1), error);
+  require(store || error.kind == failure_kind::old_layout, error.text);
+  auto found = store ? data_of(store->engine()) : read_old_store(directory);
+  require(found == expected, "wrong rows");
+  return store != nullptr;
 }
 
 class reshard_driver {
@@ -62,12 +95,16 @@ public:
   explicit reshard_driver(model_programs programs)
     : disk_(std::move(programs)) {}
 
-  void run(table_type type) {
-    prepare(type);
+  /// `source` is "sample", or an archive in tests/released.
+  void run(const std::string& source) {
+    if (source == "sample")
+      prepare_sample();
+    else
+      unpack(source);
     auto trace = place_ / "trace";
     require(run_child(CRASH_POINT_TRACE, trace) == 0,
             "the run without a crash");
-    require(recover_and_check(store_) == new_shards, "nothing was rewritten");
+    require(recover_and_check(store_), "nothing was rewritten");
     for (const auto& point : choose_points(trace))
       crash_at(point);
     for (const auto& [state, count] : states_)
@@ -78,9 +115,8 @@ public:
 
 private:
   /// Leaves a store that was not closed.
-  void prepare(table_type type) {
+  void prepare_sample() {
     auto options = test::sample_options(prepared_, old_shards);
-    options.engine.type = type;
     auto child = ::fork();
     if (child == 0) {
       failure error;
@@ -88,6 +124,29 @@ private:
       ::_exit(0);
     }
     require(wait_for(child) == 0, "the preparation");
+  }
+
+  /// The archive has the directory n1, with one shard.
+  void unpack(const std::string& archive) {
+    auto child = ::fork();
+    if (child == 0)
+      ::_exit(::execlp("tar", "tar", "-xf", archive.c_str(), "-C",
+                       place_.path().c_str(), nullptr));
+    require(wait_for(child) == 0, "cannot unpack " + archive);
+    fs::rename(place_ / "n1", prepared_);
+    copy_tree(prepared_, killed_);
+    released_rows_ = read_old_store(killed_);
+    require(!released_rows_.empty(), "the store is empty");
+    shards_ = 1;
+  }
+
+  /// Starts as a node does. Returns whether the store has been rewritten.
+  bool recover_and_check(const std::string& directory) const {
+    auto error = recover_from_rewrite(directory);
+    require(error.empty(), error.text);
+    require(!has_unfinished_swap(directory), "the staging directory is left");
+    return released_rows_.empty() ? check_sample(directory)
+                                  : check_released(directory, released_rows_);
   }
 
   static int wait_for(pid_t child) {
@@ -110,7 +169,8 @@ private:
       disk_.preload();
       ::setenv(variable, value.c_str(), 1);
       ::_exit(::execl("/proc/self/exe", "crash_reshard", "rewrite",
-                      store_.c_str(), nullptr));
+                      store_.c_str(), std::to_string(shards_).c_str(),
+                      nullptr));
     }
     return wait_for(child);
   }
@@ -155,9 +215,9 @@ private:
     unsynced_ += unsynced;
     if (unsynced > 0)
       recover_and_check(killed_);
-    if (recover_and_check(store_) == old_shards && is_first_in_state) {
-      rewrite(store_);
-      require(recover_and_check(store_) == new_shards, "the second rewrite");
+    if (!recover_and_check(store_) && is_first_in_state) {
+      rewrite(store_, shards_);
+      require(recover_and_check(store_), "the second rewrite");
     }
   }
 
@@ -166,6 +226,9 @@ private:
   std::string prepared_ = place_ / "prepared";
   std::string store_ = disk_ / "store";
   std::string killed_ = place_ / "killed";
+  uint32_t shards_ = new_shards;
+  /// Empty for the sample.
+  test::store_rows released_rows_;
   /// Crashes by the first line of LAYOUT.
   std::map<std::string, uint64_t> states_;
   uint64_t unsynced_ = 0;
@@ -177,20 +240,17 @@ private:
 
 int main(int argc, char** argv) {
   using namespace covey::storage;
-  const std::map<std::string, table_type> types{{"runs", table_type::runs},
-                                                {"btree", table_type::btree},
-                                                {"lsm", table_type::lsm}};
-  std::string first = argc >= 3 ? argv[1] : "";
-  if (first != "rewrite" && (types.count(first) == 0 || argc != 4)) {
-    std::cerr << "usage: crash_reshard runs|btree|lsm DISK_MODEL_LIBRARY "
+  if (argc != 4) {
+    std::cerr << "usage: crash_reshard sample|ARCHIVE DISK_MODEL_LIBRARY "
                  "DISK_MODEL_SCRIPT\n";
     return 2;
   }
+  std::string first = argv[1];
   try {
     if (first == "rewrite")
-      crash::rewrite(argv[2]);
+      crash::rewrite(argv[2], static_cast<uint32_t>(std::stoul(argv[3])));
     else
-      crash::reshard_driver{{argv[2], argv[3]}}.run(types.at(first));
+      crash::reshard_driver{{argv[2], argv[3]}}.run(first);
   } catch (const std::exception& error) {
     std::cout << "FAILED: " << error.what() << '\n';
     return 1;

@@ -29,59 +29,41 @@ std::vector<std::string> segment_steps(const std::string& thread,
   return more;
 }
 
-scenario conversion(const char* name, table_type from) {
-  scenario result{
-    name,
-    {from, 0, 9000, "", 0},
-    "",
-    {table_type::runs, 1024, 50, "unconverted_shards", 0},
-    segment_steps("covey.merge", {"main create LAYOUT", "main write LAYOUT",
-                                  "main sync LAYOUT", "main rename LAYOUT",
-                                  "main create log", "main write log",
-                                  "main sync log", "covey.merge unlink data"})};
-  if (from == table_type::btree)
-    result.steps.emplace_back("covey.merge truncate data");
-  return result;
-}
-
 std::vector<scenario> all_scenarios() {
-  constexpr auto runs = table_type::runs;
   // Leaves a run of several segments, which a merge releases one by one.
-  phase merged_once{runs, 32, 0, "merges", 1};
+  phase merged_once{32, 0, "merges", 1};
   return {{"flush",
            merged_once,
            "",
-           {runs, 64, 0, "memtable_flushes", 1},
+           {64, 0, "memtable_flushes", 1},
            segment_steps("covey.flush",
                          {"covey.flush create log", "covey.flush write log",
                           "covey.flush sync log", "covey.flush unlink log"})},
           {"merge",
            merged_once,
            "",
-           {runs, 64, 0, "merges", 1},
+           {64, 0, "merges", 1},
            segment_steps("covey.merge", {"covey.merge unlink run"})},
           {"recovery",
            merged_once,
            "covey.merge unlink run 1",
-           {runs, 64, 0, "memtable_flushes", 1},
+           {64, 0, "memtable_flushes", 1},
            {"main unlink run", "main write log", "main sync log"}},
           {"healing",
-           {runs, 32, 0, "merges", 1, false, true},
+           {32, 0, "merges", 1, false, true},
            "",
-           {runs, 64, 0, "memtable_flushes", 1},
+           {64, 0, "memtable_flushes", 1},
            {"main write WiredTigerLog", "main sync WiredTigerLog",
             "main write WiredTiger.", "main sync WiredTiger.",
             "main rename WiredTiger."}},
           {"erasure",
-           {runs, 64, 3000, "merges", 1},
+           {64, 3000, "merges", 1},
            "",
-           {runs, 64, 500, "", 0, true},
+           {64, 500, "", 0, true},
            segment_steps("covey.merge", {"covey.upkeep write system",
                                          "covey.upkeep sync system",
                                          "covey.upkeep sync WiredTigerLog",
-                                         "covey.upkeep rename WiredTiger."})},
-          conversion("from_btree", table_type::btree),
-          conversion("from_lsm", table_type::lsm)};
+                                         "covey.upkeep rename WiredTiger."})}};
 }
 
 bool has_reached(engine& store, const phase& x) {
@@ -91,7 +73,7 @@ bool has_reached(engine& store, const phase& x) {
     return true;
   for (const auto& [name, value] : store.read_statistics())
     if (name == x.statistic)
-      return x.value == 0 ? value == 0 : value >= x.value;
+      return value >= x.value;
   return false;
 }
 
@@ -113,7 +95,6 @@ directory_options options_of(const phase& x, const std::string& directory) {
   result.engine.shards = 1;
   result.engine.cache_mb = 64;
   result.engine.log_file_mb = 1;
-  result.engine.type = x.type;
   result.engine.memtable_kb = x.memtable_kb;
   return result;
 }
@@ -149,8 +130,7 @@ int run_phase(const phase& x, const std::string& directory, int out) {
   }
   // Replaced files must go without a restart.
   session->release_files();
-  while (engine.has_sorted_runs()
-         && !find_orphans(*session, 1, directory).empty())
+  while (!find_orphans(*session, 1, directory).empty())
     pause_briefly();
   session.reset();
   store->close();

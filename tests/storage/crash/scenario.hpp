@@ -13,7 +13,6 @@ namespace covey::storage::crash {
 
 /// One run of a writer, from opening the store to closing it.
 struct phase {
-  table_type type = table_type::runs;
   uint64_t memtable_kb = 0;
   /// It writes at least so many rows, and until the statistic has the value.
   uint64_t commits = 0;

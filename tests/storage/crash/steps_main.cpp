@@ -25,8 +25,7 @@ namespace {
 
 constexpr const char* usage
   = "usage: crash_steps SCENARIO POINTS DISK_MODEL_LIBRARY DISK_MODEL_SCRIPT\n"
-    "  SCENARIO  flush, merge, recovery, healing, erasure, from_btree or "
-    "from_lsm\n"
+    "  SCENARIO  flush, merge, recovery, healing or erasure\n"
     "  POINTS    crashes per kind of call, from its first call to its last;\n"
     "            with COVEY_EVERY_CRASH_POINT set, at every call\n";
 
@@ -164,9 +163,7 @@ private:
   }
 
   bool check(const std::string& directory, const std::string& event) const {
-    auto options = options_of(scenario_.work, directory);
-    options.engine.type = table_type::automatic;
-    auto found = check_store(options, false);
+    auto found = check_store(options_of(scenario_.work, directory), false);
     if (found.opened && found.last[0] >= acknowledged_
         && found.wrong_rows + found.wrong_mirrors + found.orphans == 0)
       return true;

@@ -202,17 +202,6 @@ class DamagedFiles(FaultCase):
     def test_missing_written_table(self):
         self.check_missing(self.written_table)
 
-    def test_missing_chunk_of_an_lsm_tree(self):
-        shutil.rmtree(self.directory)
-        store = self.open("table_type=lsm")
-        self.assertEqual(store.ask("put 0 100 300"), "ok")
-        store.finish()
-        chunks = [x for x in os.listdir(self.directory)
-                  if x.startswith("data.0") and x.endswith(".lsm")]
-        for chunk in chunks:
-            os.unlink(self.path(chunk))
-        self.damaged("is missing", "table_type=lsm")
-
     def check_lost(self):
         # Recovery drops what it cannot read: the marks must tell, each time.
         for _ in range(2):
@@ -247,21 +236,6 @@ class DamagedFiles(FaultCase):
         store = self.open()
         self.assertEqual(store.ask("count 0"), "0")
         store.finish()
-
-
-class DamagedBTrees(DamagedFiles):
-    defaults = ["table_type=btree"]
-    written_table = "data.0.wt"
-    idle_table = "data.1.wt"
-    unreadable = "cannot be opened"
-    lost = "(acknowledged writes are missing|cannot be opened)"
-
-    def settle(self, store):
-        pass
-
-    def test_truncated_table(self):
-        os.truncate(self.path(self.written_table), 4096)
-        self.damaged(self.unreadable)
 
 
 class PowerLossBetweenLogFiles(FaultCase):

@@ -4,7 +4,7 @@
 import errno
 import os
 
-from fault_case import ROWS, FaultCase, Store, main
+from fault_case import ROWS, FaultCase, main
 
 
 class FailingDisks(FaultCase):
@@ -134,25 +134,6 @@ class FailingDisks(FaultCase):
         store = self.open()
         self.assertEqual(store.ask("count 0"), str(ROWS))
         store.finish()
-
-
-class FailingDisksWithBTrees(FailingDisks):
-    defaults = ["table_type=btree"]
-    table = small_table = "data.0.wt"
-
-    def settle(self, store):
-        pass
-
-    def test_a_damaged_page(self):
-        self.damage_all_pages()
-        store = Store(self.directory)
-        # Its root page may be read by the opening itself.
-        if store.greeting == "opened":
-            self.assertIsNone(store.ask("count 0"))
-            self.panics(store, f"{self.table}|checksum")
-        else:
-            self.assertEqual(store.wait(), 1)
-            self.assertRegex(store.greeting, self.table.removesuffix(".wt"))
 
 
 if __name__ == "__main__":

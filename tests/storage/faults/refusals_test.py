@@ -22,7 +22,6 @@ class Refusals(FaultCase):
     def test_what_was_fixed_at_creation_is_named(self):
         self.open().finish()
         self.untouched("mend", "storage.shards is 4, but .* created with 2", "shards=4")
-        self.untouched("mend", "storage.table-type is lsm", "table_type=lsm")
         self.untouched("mend", "storage.compression is snappy", "compression=snappy")
         self.untouched("mend", "it belongs to member", "member=9")
         self.open().finish()
@@ -53,16 +52,6 @@ class Refusals(FaultCase):
             self.skipTest("no read-only mount")
         self.untouched("mend", "Read-only file system")
 
-    def test_a_setting_that_the_engine_refuses(self):
-        store = self.open("table_type=lsm")
-        self.assertEqual(store.ask("put 0 10 100"), "ok")
-        store.finish()
-        self.untouched("mend", "LSM cache size.*too small.*storage",
-                       "table_type=lsm", "cache_mb=16")
-        store = self.open("table_type=lsm")
-        self.assertEqual(store.ask("count 0"), "10")
-        store.finish()
-
     def test_limits_of_the_process(self):
         store = self.open()
         self.assertEqual(store.ask("put 0 4000 1000"), "ok")
@@ -83,14 +72,6 @@ class Refusals(FaultCase):
         store = self.open()
         self.assertEqual(store.ask("count 0"), "4000")
         store.finish()
-
-    def test_sorted_runs_cannot_become_b_trees(self):
-        self.open("table_type=runs").finish()
-        self.untouched("mend", "storage.table-type is btree, but .* runs", "table_type=btree")
-
-
-class RefusalsWithBTrees(Refusals):
-    defaults = ["table_type=btree"]
 
 
 if __name__ == "__main__":

@@ -5,7 +5,6 @@
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/storage/store/data_directory.hpp"
-#include "covey/storage/wiredtiger/config.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -35,13 +34,6 @@ bool is_intact(std::string_view value) {
              || value.find_first_not_of('w') == std::string_view::npos);
 }
 
-table_type table_type_of(const std::string& name) {
-  for (auto type : {table_type::btree, table_type::lsm, table_type::runs})
-    if (name == to_string(type))
-      return type;
-  return table_type::automatic;
-}
-
 bool parse_option(const std::string& text, directory_options& out) {
   auto split = text.find('=');
   auto name = text.substr(0, split);
@@ -56,8 +48,6 @@ bool parse_option(const std::string& text, directory_options& out) {
     out.engine.cache_mb = std::stoul(value);
   else if (name == "log_file_mb")
     out.engine.log_file_mb = std::stoul(value);
-  else if (name == "table_type")
-    out.engine.type = table_type_of(value);
   else if (name == "memtable_kb")
     out.engine.memtable_kb = std::stoul(value);
   else if (name == "compression")
