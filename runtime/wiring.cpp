@@ -459,7 +459,7 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("flusher", &node_actors::start_flusher);
   for (uint32_t i = 0; i < std::min(node->shards, max_table_readers); ++i)
     add("table-reader/" + std::to_string(i), &node_actors::start_reader, i);
-  if (options.shard.engine->has_sorted_runs()) {
+  if (options.key_readers != 0) {
     for (uint32_t i = 0; i < std::min(node->shards, max_range_readers); ++i)
       add("range-reader/" + std::to_string(i), &node_actors::start_range_reader,
           i);

@@ -38,8 +38,9 @@ struct basic_port_config;
 struct wiring_options {
   flusher_config flusher;
   table_reader_config reader;
-  /// With sorted runs: how many point reads of a node can wait for the disk at
-  /// the same time.
+  /// How many point reads of a node can wait for the disk at the same time.
+  /// With 0, the shards do all their reads themselves, which suits an engine in
+  /// memory.
   uint32_t key_readers = 8;
   storage_shard_config shard;
   coordinator_config coordinator;

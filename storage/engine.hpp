@@ -228,13 +228,6 @@ public:
     return true;
   }
 
-  /// Whether the record tables are sorted runs. They have Bloom filters of
-  /// their own, and every scan reads files, so an event loop has another thread
-  /// scan the range first.
-  virtual bool has_sorted_runs() const {
-    return false;
-  }
-
   /// Number of record tables, fixed at creation.
   virtual uint32_t shards() const = 0;
 

@@ -133,12 +133,6 @@ std::string repair_row(uint32_t shard, const core::uuid& target, uint32_t group,
   return result;
 }
 
-std::string filter_row(uint32_t shard, uint32_t part) {
-  std::string result = "filter/" + std::to_string(shard) + "/";
-  core::byte_writer{result}.u32(part);
-  return result;
-}
-
 std::string trees_row(uint32_t shard) {
   return "trees/" + std::to_string(shard);
 }

@@ -84,8 +84,6 @@ std::string manifest_row(uint32_t shard);
 std::string voter_row();
 /// Incarnation, counter and clean-stop mark of a shard.
 std::string shard_state_row(uint32_t shard);
-/// Piece `part` of a shard's Bloom filter, saved at a clean stop.
-std::string filter_row(uint32_t shard, uint32_t part);
 /// What begins the rows of the hints that a shard has for a member. The key of
 /// the record follows; so the hints for a member are one contiguous range.
 std::string hint_prefix(uint32_t shard, const core::uuid& target);

@@ -1,8 +1,7 @@
-// Background scans that rebuild a shard's Bloom filter and Merkle trees.
+// Background scans that rebuild a shard's Merkle trees.
 
 #pragma once
 
-#include "covey/actors/storage/key_filter.hpp"
 #include "covey/actors/storage/shard_trees.hpp"
 #include "covey/actors/storage/table_reader.hpp"
 
@@ -12,15 +11,14 @@
 namespace covey {
 
 /// Chooses the next scan for the table reader, and passes each result to the
-/// filter and the trees. At most one scan is in flight.
+/// trees. At most one scan is in flight.
 class index_rebuilder {
 public:
   /// After this many consecutive failures a range is skipped.
   static constexpr uint32_t max_failures = 100;
 
-  index_rebuilder(storage::table_id table, key_filter& filter,
-                  shard_trees& trees)
-    : table_(table), filter_(filter), trees_(trees) {}
+  index_rebuilder(storage::table_id table, shard_trees& trees)
+    : table_(table), trees_(trees) {}
 
   /// Empty if a scan is in flight or nothing needs rebuilding.
   std::optional<rows_query> next_query();
@@ -29,7 +27,6 @@ public:
 
 private:
   storage::table_id table_;
-  key_filter& filter_;
   shard_trees& trees_;
   bool in_flight_ = false;
   uint32_t failures_ = 0;

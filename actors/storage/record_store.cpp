@@ -15,10 +15,6 @@ status record_store::find(const storage::hashed_key& key,
   auto& session = transaction_.session();
   if (session.recall(context_.config.shard, key, bytes))
     return status::ok;
-  if (metadata_.filter.excludes(key.bytes)) {
-    ++context_.node->worker.counters.filter_skips;
-    return status::not_found;
-  }
   auto found = session.get_hashed(context_.config.shard, key, bytes);
   // The read may have waited for the disk while a start deadline passed.
   message_clock::expire();
@@ -73,7 +69,6 @@ record_store::store(const storage::hashed_key& key,
   auto result = session.put_hashed(context_.config.shard, key, bytes);
   if (result != status::ok)
     return result;
-  metadata_.filter.add(key.bytes);
   transaction_.advance();
   metadata_.usage.changed(
     key.bytes, old_version ? old_version->usage : core::record_usage{}, usage);

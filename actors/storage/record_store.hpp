@@ -46,7 +46,7 @@ struct stored_version {
   core::record_usage usage{};
 };
 
-/// Reads and writes records by storage key, and keeps the Bloom filter, Merkle
+/// Reads and writes records by storage key, and keeps the Merkle
 /// trees, usage, sweep schedule and promises consistent with them. Writes
 /// require an open transaction.
 class record_store {

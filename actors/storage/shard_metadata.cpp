@@ -9,7 +9,7 @@ using storage::status;
 shard_metadata::shard_metadata(const shard_context& context,
                                shard_transaction& transaction)
   : identity(context.config.shard, context.config.seed, context.config.planted),
-    history(context), filter(context), usage(context), context_(context),
+    history(context), usage(context), context_(context),
     transaction_(transaction) {
   const auto& config = context.config;
   const auto& node = context.node;
@@ -33,7 +33,6 @@ shard_metadata::shard_metadata(const shard_context& context,
   node->disk.incarnations[config.shard] = identity.incarnation();
   if (!identity.was_clean() || node->disk.doubt.is_raised())
     ++node->worker.counters.incarnations;
-  filter.load(transaction, identity.was_clean());
   usage.load(transaction, identity.was_clean());
   transaction.enlist(history);
   transaction.enlist(promises);
@@ -69,8 +68,7 @@ bool shard_metadata::close() {
     return identity.save_clean(transaction_.session());
   };
   // The marker comes last: a log that contains it also contains the rest.
-  if (filter.save(transaction_) != status::ok
-      || trees.save(transaction_) != status::ok
+  if (trees.save(transaction_) != status::ok
       || usage.save(transaction_) != status::ok
       || transaction_.run(save_marker) != status::ok)
     return false;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "covey/actors/storage/hint_table.hpp"
-#include "covey/actors/storage/key_filter.hpp"
 #include "covey/actors/storage/peer_counters.hpp"
 #include "covey/actors/storage/promise_table.hpp"
 #include "covey/actors/storage/request_history.hpp"
@@ -31,13 +30,12 @@ public:
   void renew_incarnation(const char* reason);
   /// While the disk is in doubt, keeps the fence of `promises` at the date.
   void fence_lost_promises();
-  /// Saves the filter, the trees, the usage and the clean-shutdown marker, and
+  /// Saves the trees, the usage and the clean-shutdown marker, and
   /// syncs. False if the store fails. The shard must not write afterwards.
   bool close();
 
   shard_identity identity;
   request_history history;
-  key_filter filter;
   promise_table promises;
   shard_trees trees;
   shard_usage usage;

@@ -10,10 +10,9 @@
 namespace covey {
 
 struct shard_readers {
-  /// Rebuilds the Bloom filter and the Merkle trees.
+  /// Rebuilds the Merkle trees.
   table_reader_actor table;
-  // Only for an engine with sorted runs. Without these, the shard reads on its
-  // own thread.
+  // Without these two, the shard reads on its own thread.
   /// Fetch single records. Other shards may use the same actors.
   std::vector<disk_reader_actor> keys;
   /// Scans. It is not one of `keys`, so that scans do not delay point reads.

@@ -33,7 +33,7 @@ public:
                                   x.metadata.watermarks, x.records,
                                   x.durability},
       remover_{x.context, x.transaction, x.records, x.durability},
-      rebuilder_{x.context.config.shard, x.metadata.filter, x.metadata.trees} {}
+      rebuilder_{x.context.config.shard, x.metadata.trees} {}
 
   void continue_rebuild();
   void sweep();

@@ -225,8 +225,6 @@ void shard_dispatcher::tick() {
   writer_.hints().publish_oldest(durability_);
   upkeep_.sweep();
   upkeep_.count_usage();
-  if (auto records = metadata_.trees.records())
-    metadata_.filter.rebuild_if_stale(*records);
 }
 
 storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {

@@ -1,6 +1,5 @@
 #include "covey/actors/storage/table_reader.hpp"
 
-#include "covey/core/base/hash.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/leaderless/repair/merkle_tree.hpp"
 #include "covey/messages/trees.hpp"
@@ -15,11 +14,6 @@ rows_page table_reader_state::read(const rows_query& query) {
     std::exchange(config.begin, nullptr)();
   if (!session)
     session = config.engine->open_session();
-  auto& filter = filters[query.table];
-  if (query.filter && (query.from.empty() || !filter))
-    filter = std::make_shared<core::bloom_filter>();
-  for (auto hash : query.written)
-    filter->add_hash(hash);
   rows_page page;
   size_t rows = 0;
   size_t bytes = 0;
@@ -32,8 +26,6 @@ rows_page table_reader_state::read(const rows_query& query) {
     ++rows;
     bytes += value.size();
     page.last.assign(key);
-    if (query.filter)
-      filter->add(key);
     storage::record_position position;
     storage::parse_record_key(key, position);
     core::group_slot at{position.group, position.slot};
@@ -52,8 +44,6 @@ rows_page table_reader_state::read(const rows_query& query) {
   more = more || (storage::is_damage(result) && rows > 0);
   page.ok = result == storage::status::ok || more;
   page.end = page.ok && !more;
-  if (page.end && query.filter)
-    page.filter = std::exchange(filter, nullptr);
   return page;
 }
 

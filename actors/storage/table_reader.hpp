@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include "covey/core/base/bloom_filter.hpp"
 #include "covey/core/cluster/ring/group_slot.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -12,7 +11,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,12 +25,6 @@ struct rows_query {
   /// of the table.
   std::string from;
   std::string to;
-  /// They are part of a Bloom filter of all keys, which begins anew with an
-  /// empty `from`.
-  bool filter = false;
-  /// core::hash64 of keys that were written since the last query and belong
-  /// into it.
-  std::vector<uint64_t> written;
 };
 
 /// What a Merkle tree has to know of a record.
@@ -57,8 +49,6 @@ struct rows_page {
   /// The last key read, and whether there are no more.
   std::string last;
   bool end = false;
-  /// With the last page.
-  std::shared_ptr<core::bloom_filter> filter;
 };
 
 using table_reader_actor
@@ -78,8 +68,6 @@ struct table_reader_state {
 
   table_reader_config config;
   std::unique_ptr<storage::session> session;
-  /// The unfinished filters. Several shards may share one reader.
-  std::map<storage::table_id, std::shared_ptr<core::bloom_filter>> filters;
 
   static inline constexpr const char* name = "table-reader";
 };

@@ -157,10 +157,6 @@ public:
     return partition_files_.are_cached();
   }
 
-  bool has_sorted_runs() const override {
-    return true;
-  }
-
   uint32_t shards() const override {
     return options_.shards;
   }

@@ -314,8 +314,9 @@ void memory_engine::sync() {
   flush();
 }
 
-bool memory_engine::has_sorted_runs() const {
-  return impl_->state->runs.has_value();
+bool memory_engine::partition_tables_are_cached() const {
+  // A simulated node that reads its runs from disk reads its rows there, too.
+  return !impl_->state->runs.has_value();
 }
 
 uint32_t memory_engine::shards() const {

@@ -45,7 +45,7 @@ public:
   std::unique_ptr<session> open_session() override;
   bool flush() override;
   void sync() override;
-  bool has_sorted_runs() const override;
+  bool partition_tables_are_cached() const override;
   uint32_t shards() const override;
   bool disk_is_full() override;
   bool is_known_full() const override;

@@ -1,4 +1,4 @@
-// Scheduling of the scans that rebuild the filter and the trees.
+// Scheduling of the scans that rebuild the trees.
 
 #define CAF_SUITE actors.index_rebuilder
 
@@ -11,28 +11,30 @@ using namespace covey;
 
 CAF_TEST_FIXTURE_SCOPE(index_rebuilder_tests, test::shard_parts_fixture)
 
-CAF_TEST(one scan after a crash rebuilds both indexes) {
+CAF_TEST(one scan after a crash rebuilds the trees) {
   CAF_REQUIRE(store(key_of("k"), record_of("v")) == status::ok);
   shard_transaction reopened{engine.open_session(), 0};
   shard_metadata loaded{context, reopened};
-  index_rebuilder rebuilder{0, loaded.filter, loaded.trees};
+  index_rebuilder rebuilder{0, loaded.trees};
   CAF_CHECK(!loaded.trees.records());
   auto query = rebuilder.next_query().value();
   CAF_CHECK(!rebuilder.next_query());
   rebuilder.take(scan_table(query));
   CAF_CHECK(loaded.trees.records() == 1u);
-  CAF_CHECK(loaded.filter.excludes("absent"));
   CAF_CHECK(!rebuilder.next_query());
 }
 
 CAF_TEST(a failing scan is retried a limited number of times) {
-  index_rebuilder rebuilder{0, metadata.filter, metadata.trees};
+  CAF_REQUIRE(store(key_of("k"), record_of("v")) == status::ok);
+  shard_transaction reopened{engine.open_session(), 0};
+  shard_metadata loaded{context, reopened};
+  index_rebuilder rebuilder{0, loaded.trees};
   for (uint32_t i = 0; i < index_rebuilder::max_failures; ++i) {
     CAF_REQUIRE(rebuilder.next_query());
     rebuilder.take({});
   }
   CAF_CHECK(!rebuilder.next_query());
-  CAF_CHECK(!metadata.filter.excludes("absent"));
+  CAF_CHECK(!loaded.trees.records());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -25,14 +25,6 @@ CAF_TEST(the trees count only committed stores and removals) {
   CAF_CHECK_EQUAL(values_of("k"), "none");
 }
 
-CAF_TEST(an absent key is found missing without a disk read) {
-  metadata.filter.take(scan_table(metadata.filter.next_query().value()));
-  CAF_REQUIRE(store(key_of("k"), record_of("v")) == status::ok);
-  CAF_CHECK_EQUAL(values_of("k"), "v");
-  engine.fail_reads(1);
-  CAF_CHECK_EQUAL(values_of("absent"), "none");
-}
-
 CAF_TEST(a failed read or a corrupt record is not an absent key) {
   transaction.run([this] {
     return records.rewrite(key_of("k"), {}, {}, "corrupt");

@@ -96,7 +96,6 @@ struct shard_fixture : node_fixture {
     kill(reader);
     reader = held_reader_actor{};
     reads.reader.session.reset();
-    reads.reader.filters.clear();
     engine.reset();
     flusher.wishes.clear();
   }

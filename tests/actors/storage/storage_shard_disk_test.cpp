@@ -425,28 +425,6 @@ CAF_TEST(the reader fetches hints and their records first) {
   CAF_CHECK_EQUAL(page->value().rows.size(), 1u);
 }
 
-CAF_TEST(the saved Bloom filter of a converted store is removed for good) {
-  auto has_filter = [this] {
-    return disk->durable[storage::system_table].count(storage::filter_row(0, 0))
-           > 0;
-  };
-  crash();
-  readers = {};
-  start();
-  tell(shard, tick_atom::value);
-  CAF_REQUIRE(drain());
-  CAF_REQUIRE(has_filter());
-  restart();
-  CAF_CHECK(!has_filter());
-  reads.hold = true;
-  tell(shard, tick_atom::value);
-  CAF_CHECK(reads.open.empty());
-  CAF_CHECK_EQUAL(read("absent"), "none");
-  CAF_CHECK_EQUAL(counters().filter_skips, 0u);
-  CAF_REQUIRE(drain());
-  CAF_CHECK(!has_filter());
-}
-
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace storage_shard_disk_test

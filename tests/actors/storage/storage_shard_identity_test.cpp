@@ -1,4 +1,4 @@
-// Between two runs of a storage shard: its incarnation, counter and filter.
+// Between two runs of a storage shard: its incarnation and counter.
 
 #define CAF_SUITE actors.storage_shard_identity
 
@@ -16,15 +16,6 @@ struct fixture : test::shard_fixture {
     CAF_REQUIRE(drain());
     crash();
     start();
-  }
-  /// True if a read of an absent key touched no disk.
-  bool filter_works() {
-    auto before = node->worker.counters.filter_skips.load();
-    CAF_CHECK_EQUAL(read("an absent key"), "none");
-    return node->worker.counters.filter_skips > before;
-  }
-  void tick() {
-    tell(shard, tick_atom::value);
   }
 };
 
@@ -126,96 +117,6 @@ CAF_TEST(a drain asked again after a failure says clean only if it is) {
   crash();
   start();
   CAF_CHECK_EQUAL(clean, incarnation() == before);
-}
-
-CAF_TEST(a new shard needs no disk to know that a key is absent) {
-  tick();
-  CAF_CHECK(filter_works());
-}
-
-CAF_TEST(the filter survives a clean stop) {
-  put("k", "v");
-  flush_all();
-  tick();
-  restart_cleanly();
-  CAF_CHECK(filter_works());
-  CAF_CHECK_EQUAL(read("k"), "v");
-}
-
-CAF_TEST(after a crash the filter is rebuilt while others write) {
-  for (auto i = 0; i < 5; ++i)
-    put("key " + std::to_string(i), "v");
-  flush_all();
-  crash();
-  reads.reader.config.max_rows = 2;
-  reads.hold = true;
-  start();
-  CAF_CHECK(!filter_works());
-  tick();
-  CAF_REQUIRE(answer_read());
-  // Written while it is rebuilt, on either side of where it has come to.
-  put("a", "v");
-  put("z", "v");
-  CAF_REQUIRE(answer_read());
-  CAF_CHECK(!filter_works());
-  // After the last question, which is answered by what was there then.
-  reads.read_at_once = true;
-  while (reads.open.front().query.from < "z" && answer_read())
-    if (reads.open.empty())
-      break;
-  put("b", "v");
-  while (answer_read()) {
-  }
-  CAF_CHECK(filter_works());
-  CAF_CHECK_EQUAL(read("b"), "v");
-  for (auto i = 0; i < 5; ++i)
-    CAF_CHECK_EQUAL(read("key " + std::to_string(i)), "v");
-  CAF_CHECK_EQUAL(read("a"), "v");
-  CAF_CHECK_EQUAL(read("z"), "v");
-}
-
-CAF_TEST(a filter saved before an unclean run is not used again) {
-  tick();
-  restart_cleanly();
-  put("k", "v");
-  flush_all();
-  crash();
-  start();
-  CAF_CHECK_EQUAL(read("k"), "v");
-  CAF_CHECK(!filter_works());
-}
-
-CAF_TEST(a filter found beside a missing clean mark is not trusted) {
-  tick();
-  CAF_REQUIRE(drain());
-  crash();
-  // A crash between the two steps of a start leaves the filter behind.
-  auto saved = disk->durable[storage::system_table][storage::filter_row(0, 0)];
-  CAF_REQUIRE(!saved.empty());
-  start();
-  put("k", "v");
-  flush_all();
-  crash();
-  disk->durable[storage::system_table][storage::filter_row(0, 0)] = saved;
-  start();
-  CAF_CHECK_EQUAL(read("k"), "v");
-  CAF_CHECK(!filter_works());
-}
-
-CAF_TEST(a filter that was not complete is not saved) {
-  for (auto i = 0; i < 5; ++i)
-    put("key " + std::to_string(i), "v");
-  flush_all();
-  crash();
-  reads.reader.config.max_rows = 2;
-  reads.hold = true;
-  start();
-  tick();
-  CAF_REQUIRE(answer_read());
-  restart_cleanly();
-  CAF_CHECK(!filter_works());
-  for (auto i = 0; i < 5; ++i)
-    CAF_CHECK_EQUAL(read("key " + std::to_string(i)), "v");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -55,7 +55,7 @@ CAF_TEST(writes on either side of where reading has come to count once) {
   CAF_CHECK_EQUAL(check_trees(last_slot), 0u);
 }
 
-CAF_TEST(the table is read once for the filter and all trees) {
+CAF_TEST(the table is read once for all trees) {
   reads.reader.config.max_rows = 10;
   reads.hold = true;
   for (uint16_t slot = 0; slot <= last_slot; ++slot)
@@ -68,9 +68,6 @@ CAF_TEST(the table is read once for the filter and all trees) {
     ++questions;
   CAF_CHECK_EQUAL(questions, 10);
   CAF_CHECK_EQUAL(unready(), 0u);
-  auto skipped = node->worker.counters.filter_skips.load();
-  read("no such key");
-  CAF_CHECK_EQUAL(node->worker.counters.filter_skips.load(), skipped + 1);
 }
 
 CAF_TEST(a table that the disk does not give is not asked for again and again) {

@@ -82,12 +82,8 @@ public:
   void sync() override {
     inner_.sync();
   }
-  bool has_sorted_runs() const override {
-    return inner_.has_sorted_runs();
-  }
-  /// A simulated node that reads its runs from disk reads its rows there, too.
   bool partition_tables_are_cached() const override {
-    return !inner_.has_sorted_runs();
+    return inner_.partition_tables_are_cached();
   }
   uint32_t shards() const override {
     return inner_.shards();

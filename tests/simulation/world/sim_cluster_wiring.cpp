@@ -60,7 +60,7 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   result.shard.engine = node.observed.get();
   // Some records are always read from the store.
   result.shard.row_cache_bytes = options_.sorted_runs ? 256 : 4'096;
-  result.key_readers = 2;
+  result.key_readers = options_.sorted_runs ? 2 : 0;
   result.shard.planted = options_.planted;
   result.coordinator.planted = options_.planted;
   result.flusher.engine = node.observed.get();
