@@ -175,15 +175,4 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
   return in;
 }
 
-uint32_t format_needed_by(const wire::UserRequest& in) {
-  auto has_tables = std::any_of(in.grants().begin(), in.grants().end(),
-                                [](const wire::Grant& x) {
-                                  return core::names_tables(x.keyspace());
-                                });
-  auto has_keys = in.has_new_key() || !in.dropped_keys().empty()
-                  || in.verb() == wire::UserRequest::REPLACE;
-  return core::format_of(has_tables || has_keys ? core::feature::access_keys
-                                                : core::feature::users);
-}
-
 } // namespace covey

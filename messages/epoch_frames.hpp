@@ -45,9 +45,6 @@ std::optional<core::epoch_change> cancel_of(const wire::KeyspaceRequest& in,
                                             const core::epoch& now,
                                             std::string& error);
 
-/// The epoch format that every member must read before the change is made.
-uint32_t format_needed_by(const wire::UserRequest& in);
-
 /// `Reply` is a KeyspaceReply or a MemberReply.
 template <class Reply>
 void to_wire(const epoch_outcome& in, Reply& out) {

@@ -67,7 +67,7 @@ core::change_members change_all(core::change_members::verb what,
   for (const auto& id : named)
     ids.insert(
       what == core::change_members::verb::cancel ? changed_with(now, id) : id);
-  return {what, {ids.begin(), ids.end()}, now.id};
+  return {what, {ids.begin(), ids.end()}};
 }
 
 void add_name(wire::MemberChange& row, const std::string& name) {
@@ -152,20 +152,20 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     if (!error.empty())
       return std::nullopt;
     if (in.verb() == verb::JOIN)
-      return core::add_member{from_wire(in.who()), {}, in.epoch_format()};
+      return core::add_member{from_wire(in.who()), {}, in.epoch_format(), true};
   }
   if (in.verb() == verb::PAUSE_SCALING || in.verb() == verb::RESUME_SCALING)
     return core::pause_scaling{in.verb() == verb::PAUSE_SCALING};
   if (in.verb() == verb::END_SCALING)
     return core::name_scaler{{}, now.scales.who};
-  if (in.verb() == verb::PAUSE_BALANCING)
-    return core::set_balancing{core::set_balancing::mode::pause};
-  if (in.verb() == verb::RESUME_BALANCING)
-    return core::set_balancing{core::set_balancing::mode::resume};
-  if (in.verb() == verb::END_BALANCING)
-    return core::set_balancing{core::set_balancing::mode::end};
+  if (in.verb() == verb::PAUSE_BALANCING || in.verb() == verb::RESUME_BALANCING)
+    return core::set_balancing{in.verb() == verb::PAUSE_BALANCING};
+  if (in.verb() == verb::END_BALANCING) {
+    error = "'covey balance end' was removed; use 'covey balance pause'";
+    return std::nullopt;
+  }
   if (in.verb() == verb::HOLD_JOINS || in.verb() == verb::START_JOINS)
-    return core::hold_joins{in.verb() == verb::HOLD_JOINS, now.id};
+    return core::hold_joins{in.verb() == verb::HOLD_JOINS};
   auto named = members_named(in, now, error);
   if (!named)
     return std::nullopt;

@@ -2,7 +2,9 @@
 
 #include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/messages/errors.hpp"
+#include "covey/messages/status/upgrade_state.hpp"
 
 #include <algorithm>
 
@@ -85,6 +87,12 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
     why_not.refused = why_not.final = true;
     why_not.text = "the contacted node belongs to cluster " + status.cluster()
                    + "; check cluster.name and cluster.join";
+    return std::nullopt;
+  }
+  if (is_too_old(status)) {
+    why_not.refused = why_not.final = true;
+    why_not.text = "the cluster's version is below 0.6.0, and is unchanged: "
+                   + std::string{core::too_old_advice};
     return std::nullopt;
   }
   const auto& me = seeker.who;

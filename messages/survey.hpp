@@ -24,8 +24,6 @@ struct cluster_survey {
   /// By MemberStatus.id, of the members that have responded, including this
   /// one.
   std::map<std::string, wire::MemberReport> reports;
-  /// The IDs of connected members whose release sends no reports.
-  std::set<std::string> older;
   wire::BackupRecord last_backup;
 };
 

@@ -307,18 +307,10 @@ void node::impl::start_actors(node_events events,
   context->disk.written = context->written_before
     = directory->flushed_commits();
   load_met_peers(directory->engine(), *context);
-  load_token_format(directory->engine(), *context);
   attach_version(*context, config, stored);
-  context->hooks.on_token_format = [this](uint32_t format) {
-    keep(kept_token_format(format));
-  };
   context->hooks.on_run_met = [this](const core::uuid& peer, uint64_t run) {
     keep(met_run(peer, run));
   };
-  context->hooks.on_epoch_format_met
-    = [this](const core::uuid& peer, uint32_t format) {
-        keep(met_epoch_format(peer, format));
-      };
   context->hooks.on_written_met
     = [this](const core::uuid& peer, uint64_t run, uint64_t written) {
         keep(met_written(peer, run, written));
@@ -579,10 +571,8 @@ void node::stop() {
     return steady_ms() < end_ms;
   };
   if (!write_out_partitions(x.directory->engine(), has_time))
-    spdlog::warn(
-      "node: some rows of linearizable keyspaces are only in their Raft logs; "
-      "nothing is lost, but before a rollback to 0.3.0, start this version "
-      "and stop it again without load");
+    spdlog::info("node: some rows of linearizable keyspaces are only in their "
+                 "Raft logs; the next start applies them again");
   x.origin.stop();
   x.directory->close();
 }

@@ -257,9 +257,6 @@ public:
   virtual std::vector<damaged_range> damaged_rows(table_id) const {
     return {};
   }
-  /// Counts as an error of a file, so that the whole node is rebuilt if the
-  /// calls continue.
-  virtual void report_unrepairable_damage() {}
 
   /// Null if the engine leaves no deleted data in files.
   virtual erasure_control* erasure() {

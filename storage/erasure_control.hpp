@@ -34,9 +34,6 @@ public:
   /// some have not, and the next periodic erasure is not postponed.
   virtual void begin(bool is_prepared, uint64_t preparation_s) = 0;
   virtual erasure_progress progress() const = 0;
-  /// Allows the store to keep the times of its upkeep in a file, which release
-  /// 0.5 does not know.
-  virtual void allow_record() = 0;
   /// Whether an erasure may end by removing old copies of the data directory.
   /// Initially false.
   virtual void allow_removal_of_copies(bool is_allowed) = 0;

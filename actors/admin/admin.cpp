@@ -457,8 +457,7 @@ admin_state::change_users(const wire::UserRequest& in,
     audit(*node_, *sender_,
           "configuration and secrets read by " + sender_->describe());
     auto is_current = [this] {
-      return !awaits_view(cluster())
-             && !awaits_version(core::newest_reported_feature, cluster());
+      return !awaits_view(cluster());
     };
     once_ready(is_current, terms, [this, in, to]() mutable {
       to.deliver(export_configuration(in, *sender_, cluster()));
@@ -483,21 +482,17 @@ admin_state::change_users(const wire::UserRequest& in,
   }
   if (in.verb() == wire::UserRequest::APPLY) {
     auto is_planned = [this, in] {
-      return !should_wait(
-        plan_change_set(in, cluster(), config_.check_settings).whole,
-        cluster());
+      return !awaits_view(cluster())
+             || std::holds_alternative<core::epoch_change>(
+               plan_change_set(in, cluster(), config_.check_settings)
+                 .whole.plan);
     };
     once_ready(is_planned, terms, [this, in, terms, finish] {
       apply_change_set(in, terms, finish);
     });
     return to;
   }
-  auto is_ready = [this, needs = core::feature{format_needed_by(in)}] {
-    return !awaits_version(needs, cluster());
-  };
-  once_ready(is_ready, terms, [this, in, terms, finish] {
-    propose(plan_user_change(in, cluster()), false, terms, finish);
-  });
+  propose(plan_user_change(in, cluster()), false, terms, finish);
   return to;
 }
 
@@ -537,7 +532,9 @@ admin_state::change_keyspace(const wire::KeyspaceRequest& in,
                              const change_terms& terms) {
   auto to = self_->make_response_promise<wire::KeyspaceReply>();
   auto is_ready = [this, in] {
-    return !should_wait(plan_keyspace_change(in, cluster()), cluster());
+    return !awaits_view(cluster())
+           || std::holds_alternative<core::epoch_change>(
+             plan_keyspace_change(in, cluster()).plan);
   };
   once_ready(is_ready, terms, [this, in, terms, to] {
     propose_keyspace_change(in, terms, to);

@@ -1,7 +1,5 @@
 #include "covey/actors/admin/erasure_driver.hpp"
 
-#include "covey/actors/node/member_features.hpp"
-
 namespace covey {
 
 void erasure_driver::prepare(const node_context& node, uint64_t now_ms) {
@@ -17,7 +15,7 @@ void erasure_driver::prepare(const node_context& node, uint64_t now_ms) {
 bool erasure_driver::may_remove_copies(const node_context& node) const {
   // Until the node has been rebuilt, a copy may have data that no replica has.
   auto view = node.newest_view();
-  return has_allowed_record_ && !is_incomplete_ && !node.disk.doubt.is_raised()
+  return !is_incomplete_ && !node.disk.doubt.is_raised()
          && !node.disk.catching_up && core::votes(view->at(node.self))
          && view->epoch().changes.empty() && view->epoch().lost.empty();
 }
@@ -46,14 +44,8 @@ void erasure_driver::tick(const node_context& node, uint64_t now_ms) {
   if (phase_ == phase::idle && wanted_ <= begun_ && now_ms < next_check_ms_)
     return;
   next_check_ms_ = now_ms + idle_check_ms;
-  if (engine_ != nullptr) {
-    if (!has_allowed_record_
-        && all_support(core::feature::upkeep_record, node)) {
-      has_allowed_record_ = true;
-      engine_->allow_record();
-    }
+  if (engine_ != nullptr)
     progress_ = engine_->progress();
-  }
   if (progress_.is_running)
     return;
   if (phase_ == phase::erasing) {

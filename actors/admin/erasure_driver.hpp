@@ -39,7 +39,6 @@ private:
   uint64_t began_ms_ = 0;
   uint64_t next_check_ms_ = 0;
   bool is_incomplete_ = false;
-  bool has_allowed_record_ = false;
   /// As of the last tick.
   storage::erasure_progress progress_;
 };

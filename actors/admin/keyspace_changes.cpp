@@ -3,8 +3,6 @@
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
-#include "covey/core/cluster/ring/feature_support.hpp"
-#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -27,22 +25,6 @@ uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
          + 2 * static_cast<uint64_t>(skew);
 }
 
-/// As `support_of` of a node, for the snapshot's view.
-core::feature_support support_in(const cluster_snapshot& cluster,
-                                 core::feature wanted) {
-  const auto& epoch = cluster.view.epoch();
-  // Every member already has to read the current epoch.
-  if (core::has_feature(core::format_of(epoch), wanted))
-    return {};
-  return core::support_of(
-    wanted, epoch, cluster.node.self,
-    [&cluster](core::member_index m) {
-      return std::max(cluster.liveness.epoch_format(m),
-                      cluster.node.cluster.peers[m].epoch_format.load());
-    },
-    cluster.node.cluster.version.current);
-}
-
 /// Empty if the keyspace's partitions can probably be closed at once. A closing
 /// keyspace serves nothing, so it should not have to wait for any of them.
 std::string why_not_closable(const core::placed_keyspace& ks,
@@ -60,39 +42,7 @@ std::string why_not_closable(const core::placed_keyspace& ks,
   return {};
 }
 
-/// Older versions cannot close partitions. Empty if every member is there to
-/// adopt the epoch instead.
-std::string why_not_all_present(const cluster_snapshot& cluster) {
-  for (core::member_index m = 0; m < cluster.view.members(); ++m)
-    if (m != cluster.node.self && core::holds_slots(cluster.view.at(m))
-        && (cluster.liveness.epoch_format(m) == 0
-            || cluster.liveness.state_of(m) != core::health::up))
-      return "member " + cluster.view.at(m).name
-             + " is not up, and some members may run an older version";
-  return {};
-}
-
 } // namespace
-
-std::string why_unsupported(core::feature wanted,
-                            const cluster_snapshot& cluster) {
-  auto support = support_in(cluster, wanted);
-  if (support.by_all())
-    return {};
-  if (support.awaits_finish)
-    return core::unfinished_upgrade_error(wanted);
-  // The first release reports no format.
-  return "member "
-         + cluster.view.at(support.older.value_or(support.lagging.front())).name
-         + (support.older ? " runs an older version; upgrade all members first"
-                          : " has not reported its version; start it if it is "
-                            "down, or else upgrade it");
-}
-
-bool awaits_version(core::feature wanted, const cluster_snapshot& cluster) {
-  auto support = support_in(cluster, wanted);
-  return !support.lagging.empty() && !support.older;
-}
 
 keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
                                         const cluster_snapshot& cluster) {
@@ -104,22 +54,18 @@ keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
     return {epoch_failure(errc::change_refused, error)};
   const auto* existing = cluster.view.find_keyspace(in.name());
   auto effect = keyspace_effect::none;
-  auto logs_settings
-    = support_in(cluster, core::feature::closing_keyspaces).by_all();
   auto awaits_partitions = false;
   if (auto* emptied = std::get_if<core::empty_keyspace>(&*change)) {
     emptied->emptied_us = after_all_clocks_us(cluster);
     effect = keyspace_effect::empties;
     if (existing != nullptr && existing->instance != 0 && !emptied->force)
-      error = logs_settings ? why_not_closable(*existing, cluster)
-                            : why_not_all_present(cluster);
+      error = why_not_closable(*existing, cluster);
     if (!error.empty())
       return {epoch_failure(
         errc::unavailable,
         error
           + "; nothing was changed. Start the missing "
             "members, or add --force if they are stopped for good")};
-    emptied->force = emptied->force || !logs_settings;
     awaits_partitions = true;
   } else if (auto* added = std::get_if<core::add_keyspace>(&*change)) {
     added->what.emptied_us = after_all_clocks_us(cluster);
@@ -132,7 +78,7 @@ keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
             || !altered->feed.empty() || altered->splits.what
             || altered->splits.transactions.has_value())) {
       effect = keyspace_effect::changes_admission;
-      awaits_partitions = logs_settings;
+      awaits_partitions = true;
     }
     if (altered->replication && existing != nullptr && !existing->is_cache()
         && *altered->replication != existing->replication)
@@ -164,20 +110,12 @@ keyspace_plan check_change(keyspace_plan x, const cluster_snapshot& cluster) {
         .refusal;
   if (!error.empty())
     return {epoch_failure(errc::change_refused, error)};
-  x.needs = core::feature{core::format_of(*draft.next)};
-  if (error = why_unsupported(*x.needs, cluster); !error.empty())
-    return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
-            false, x.needs};
   return x;
 }
 
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
                                    const cluster_snapshot& cluster) {
   return check_change(translate_keyspace_change(in, cluster), cluster);
-}
-
-bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster) {
-  return x.needs ? awaits_version(*x.needs, cluster) : awaits_view(cluster);
 }
 
 bool awaits_view(const cluster_snapshot& cluster) {

@@ -24,30 +24,16 @@ struct keyspace_plan {
   keyspace_effect effect = keyspace_effect::none;
   /// The reply must wait for the logs of the keyspace's partitions, if any.
   bool awaits_partitions = false;
-  /// The newest feature of the resulting epoch; nothing if there is no epoch.
-  std::optional<core::feature> needs{};
 };
-
-/// Empty if the cluster may use the feature.
-std::string why_unsupported(core::feature wanted,
-                            const cluster_snapshot& cluster);
-
-/// Whether the only obstacle to the feature is a member that has not reported
-/// its version.
-bool awaits_version(core::feature wanted, const cluster_snapshot& cluster);
 
 /// Does not try the change on the epoch, because others may come before it.
 keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
                                         const cluster_snapshot& cluster);
-/// Refuses a change that stops a port, or whose epoch some member may be unable
-/// to read.
+/// Refuses a change that does not apply to the epoch, or that stops a port.
 keyspace_plan check_change(keyspace_plan x, const cluster_snapshot& cluster);
 /// Both of the above.
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
                                    const cluster_snapshot& cluster);
-
-/// Whether a version or a view that is about to arrive may lift a refusal.
-bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster);
 
 /// The slots that move for the keyspace's pending replication change, if
 /// `epoch` has one. Another node may already have completed the change.

@@ -115,23 +115,6 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
     return unchanged;
   }
   auto joins = brings_a_node(in);
-  // Versions that report no format can read all formats before this one. An
-  // older node only has to wait for batches to finish.
-  auto format = core::uses_batches(epoch)
-                  ? core::format_of(core::target_of(epoch))
-                  : core::format_of(epoch);
-  // Once all members are upgraded, partitions may have strings in pieces.
-  if (std::any_of(epoch.keyspaces.begin(), epoch.keyspaces.end(),
-                  [](const core::keyspace& ks) {
-                    return !ks.removed && ks.is_linearizable();
-                  })
-      && why_unsupported(core::feature::string_pieces, cluster).empty())
-    format = std::max(format, core::format_of(core::feature::string_pieces));
-  if (joins && core::has_feature(format, core::feature::replication_changes)
-      && in.epoch_format() < format)
-    return epoch_failure(errc::change_refused,
-                         "the joining node runs an older version that cannot "
-                         "read this cluster's configuration; upgrade it first");
   std::string error;
   if (joins && !in.dry_run())
     error = replacements_.objection(in.who().name(), now_ms);
@@ -144,10 +127,6 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
     change = core::accepted_loss(cluster.view, cluster.liveness, *named, error);
   if (change)
     error = core::objection(epoch, *change, cluster.liveness);
-  auto no_batches = why_unsupported(core::feature::batches, cluster);
-  if (error.empty() && is_batch_verb(in)
-      && in.verb() != wire::MemberRequest::CANCEL_SEVERAL)
-    error = no_batches;
   if (!change || !error.empty())
     return epoch_failure(errc::change_refused, error);
   if (joins) {
@@ -159,14 +138,10 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
         "the member table is nearly full; waiting for "
           + member_blocking_reuse(cluster)
           + " to acknowledge a removal, which frees an entry");
-    if (auto* join = std::get_if<core::add_member>(&*change)) {
+    if (auto* join = std::get_if<core::add_member>(&*change))
       join->place = entry;
-      if (no_batches.empty()
-          && core::has_feature(join->format, core::feature::batches))
-        join->checked = epoch.id;
-    } else {
+    else
       std::get<core::replace_member>(*change).place = entry;
-    }
   }
   return std::move(*change);
 }

@@ -82,7 +82,7 @@ void report_member(const cluster_snapshot& cluster, core::member_index m,
 }
 
 void report_members(const cluster_snapshot& cluster, wire::StatusReply& out) {
-  // Joining nodes built from commit 6568954 expect joining members last.
+  // Joining members come last.
   for (auto joining : {false, true})
     for (core::member_index m = 0; m < cluster.view.members(); ++m) {
       auto state = cluster.view.at(m).state;
@@ -269,11 +269,8 @@ void report_scaling(const scaling_report& report, wire::StatusReply& out) {
 }
 
 void report_backups(const node_context& node, wire::StatusReply& out) {
-  auto has_checked_points = all_support(core::feature::checked_points, node);
   auto record = node.cluster.backup.lock();
   out.set_cluster_id(record->cluster_id());
-  if (!has_checked_points)
-    return;
   *out.mutable_backup()->mutable_standby_marks() = record->standby_marks();
   auto& points = *out.mutable_backup()->mutable_points();
   points.set_deadline_ms(record->points().deadline_ms());

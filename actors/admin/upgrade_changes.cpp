@@ -57,8 +57,7 @@ change_plan plan_upgrade(const wire::MemberRequest& in,
   // If no epoch has the version yet, a member may have lost its record of it.
   auto common = std::max(epoch.version,
                          std::min(current, core::lowest_offer(epoch, members)));
-  if (*target <= common
-      || !core::needs_cluster_version(core::feature{*target})) {
+  if (*target <= common) {
     epoch_outcome unchanged;
     unchanged.id = epoch.id;
     unchanged.plan = already_at_version(current);

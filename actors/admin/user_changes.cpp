@@ -1,10 +1,10 @@
 #include "covey/actors/admin/user_changes.hpp"
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
-#include "covey/core/cluster/ring/feature_support.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -134,8 +134,7 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   wire::UserReply reply;
   reply.set_id(in.id());
   auto& out = *reply.mutable_configuration();
-  // Clients of 0.5.0 cannot read an epoch that has a version. Later clients
-  // take the version from `common_format`.
+  // The version, the retired secrets and the settings have fields of their own.
   auto epoch = cluster.view.epoch();
   out.set_description_hash(core::description_hash(epoch));
   core::byte_writer retired{*out.mutable_retired_secrets()};
@@ -144,10 +143,7 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
     (*out.mutable_settings())[name] = value;
   epoch.version = 0;
   out.set_epoch(core::encode(epoch));
-  auto usable = core::features_where([&cluster](core::feature x) {
-    return why_unsupported(x, cluster).empty();
-  });
-  out.set_common_format(usable.level);
+  out.set_common_format(allowed_features(cluster.node).level);
   const auto& ports = cluster.node.ports;
   *out.mutable_databases() = {ports.databases.begin(), ports.databases.end()};
   out.set_memcached(ports.memcached);
@@ -164,10 +160,6 @@ change_plan plan_user_change(const wire::UserRequest& in,
   if (!what)
     return epoch_failure(errc::change_refused,
                          "the node does not know this request; upgrade it");
-  if (auto error
-      = why_unsupported(core::feature{format_needed_by(in)}, cluster);
-      !error.empty())
-    return epoch_failure(errc::change_refused, error);
   auto change = user_change_of(in, *what);
   if (what == user_verb::replace) {
     auto policy = core::decode_policy(in.policy());

@@ -1,7 +1,5 @@
 #include "covey/actors/cache/cache_failover.hpp"
 
-#include "covey/actors/node/member_features.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -87,11 +85,9 @@ void cache_failover::tick(const cache_view& view, uint64_t now_us) {
     return cause != core::sickness::none && cause != core::sickness::disk
            && core::repels_clients(cause, view.cluster->spans_data_centres());
   };
-  auto is_supported = view.implies_failover
-                      || all_support(core::feature::cache_failover, *node_);
-  auto change = watch_.decide(
-    current, {health_of, now_us >= view.ready_us, is_stopping_,
-              cache_->settings().fails_over && is_supported, is_slow});
+  auto change
+    = watch_.decide(current, {health_of, now_us >= view.ready_us, is_stopping_,
+                              cache_->settings().fails_over, is_slow});
   if (change && now_us >= next_proposal_us_)
     propose(std::move(*change));
   else if (!change && is_stopping_ && has_handed_over(current, now_us))

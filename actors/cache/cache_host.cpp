@@ -67,12 +67,6 @@ void cache_host_state::dispatch(request&& x) {
     dispatch_owned(std::move(x), *body, *ks);
   else if (x.peer)
     refuse(x, errc::not_owner);
-  else if (const auto& peer = node_->cluster.peers[owner];
-           body->what > owner_request::confirm && peer.epoch_format != 0
-           && !peer.supports(core::feature::cache_listing))
-    refuse(x, errc::bad_message,
-           "the keys of a cache cannot be listed or counted until all members "
-           "are upgraded");
   else
     forward(std::move(x), owner);
 }

@@ -53,8 +53,6 @@ node_cache::newest_view(const node_context& node) {
     return current->view;
   auto next = std::make_shared<cache_view>();
   next->cluster = cluster;
-  next->implies_failover = core::has_feature(core::format_of(cluster->epoch()),
-                                             core::feature::cache_failover);
   auto leases_end_us = node.exact_us() + core::lease_wait_us(cluster->epoch());
   for (const auto& ks : cluster->caches()) {
     if (ks.removed)

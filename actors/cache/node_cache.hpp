@@ -35,8 +35,6 @@ struct cache_view {
   bool has_owners = false;
   /// The latest `slot_ownership::ready_us` of those caches.
   uint64_t ready_us = 0;
-  /// Every release that can read the epoch has `core::feature::cache_failover`.
-  bool implies_failover = false;
 
   /// Null if there is no such cache.
   const cache_keyspace* find(uint32_t id) const;

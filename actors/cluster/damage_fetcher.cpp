@@ -1,6 +1,5 @@
 #include "covey/actors/cluster/damage_fetcher.hpp"
 
-#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/storage/layout.hpp"
 
@@ -56,10 +55,6 @@ void damage_fetcher::begin_pass() {
       if (retries_lost || range.state == storage::damage_state::found)
         queue_.push_back({std::move(range), shard});
     }
-  if (!queue_.empty() && !all_support(core::feature::range_repair, *cx_.node)) {
-    cx_.with.engine->report_unrepairable_damage();
-    queue_.clear();
-  }
   resume_after_losses();
   is_in_pass_ = !queue_.empty();
   if (is_in_pass_ && retries_lost)

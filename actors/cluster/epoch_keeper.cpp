@@ -8,11 +8,8 @@ namespace covey {
 
 namespace {
 
-constexpr uint64_t founding_delay_ms = 5000;
-
 epoch_outcome refusal(const core::changed_epoch& x) {
-  auto result = epoch_failure(
-    x.is_temporary ? errc::unavailable : errc::change_refused, x.error);
+  auto result = epoch_failure(errc::change_refused, x.error);
   result.is_unchanged = x.is_unchanged;
   return result;
 }
@@ -66,11 +63,6 @@ void epoch_keeper_state::on_adopted(const core::epoch& before) {
   const auto* proposer = rounds_.find_proposer();
   auto announces
     = (proposer != nullptr && proposer->decided()) || claims_.is_claiming();
-  for (const auto& ks : store_.newest()->keyspaces)
-    if (const auto* old = before.find_keyspace(ks.name);
-        old != nullptr && ks.instance != 0
-        && old->places.is_on() != ks.places.is_on())
-      awaits_rollback_ = old->places.is_on();
   version_.update(*store_.newest());
   note_offered();
   rounds_.start();
@@ -111,45 +103,9 @@ void epoch_keeper_state::receive(const gossip_frame& in) {
   rounds_.flush();
 }
 
-core::feature_support epoch_keeper_state::support_for_places() const {
-  return core::support_of(
-    core::feature::partition_places, *store_.newest(), cx_.node->self,
-    [this](core::member_index m) {
-      return cx_.node->cluster.peers[m].epoch_format.load();
-    },
-    cx_.node->cluster.version.current);
-}
-
-bool epoch_keeper_state::allows_places(const core::epoch_change& change) const {
-  if (!support_for_places().by_all())
-    return false;
-  if (std::holds_alternative<core::set_balancing>(change))
-    return true;
-  // A member that hands over its cache slots is about to be away.
-  if (std::holds_alternative<core::suspend_cache_owners>(change))
-    return false;
-  if (awaits_rollback_)
-    return false;
-  if (const auto* added = std::get_if<core::add_keyspace>(&change);
-      added != nullptr && added->what.is_linearizable())
-    return true;
-  // A member that is away may come back with an older release.
-  return rounds_.reachable_voters() == rounds_.voters().size();
-}
-
-bool epoch_keeper_state::awaits_versions() {
-  if (support_for_places().older || allows_places(core::found_keyspace{})
-      || rounds_.reachable_voters() <= rounds_.voters().size() / 2)
-    return false;
-  if (founding_due_ms_ == 0)
-    founding_due_ms_ = cx_.now_ms() + founding_delay_ms;
-  return cx_.now_ms() < founding_due_ms_;
-}
-
 core::changed_epoch
 epoch_keeper_state::next_with(const core::epoch_change& change) const {
-  return core::make_next(version_.with_version(*store_.newest()), change,
-                         allows_places(change));
+  return core::make_next(version_.with_version(*store_.newest()), change);
 }
 
 void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
@@ -160,18 +116,6 @@ void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
                         "too many cluster changes are queued; try again later")
         : epoch_failure(errc::unavailable,
                         cx_.node->me().name + " is still starting"));
-    return;
-  }
-  if (std::holds_alternative<core::found_keyspace>(what.change)
-      && awaits_versions()) {
-    done.deliver(epoch_failure(
-      errc::unavailable, "some members have not reported their versions yet"));
-    return;
-  }
-  if (const auto* x = std::get_if<core::suspend_cache_owners>(&what.change);
-      x != nullptr && x->is_suspended && awaits_rollback_) {
-    done.deliver(
-      epoch_failure(errc::unavailable, "a rollback has been prepared"));
     return;
   }
   const auto& newest = store_.newest();

@@ -4,7 +4,6 @@
 
 #include "covey/actors/cluster/epoch_claims.hpp"
 #include "covey/actors/cluster/version_tracker.hpp"
-#include "covey/core/cluster/ring/feature_support.hpp"
 
 #include <caf/stateful_actor.hpp>
 
@@ -35,12 +34,6 @@ private:
   void on_adopted(const core::epoch& before);
   void publish(const epoch_sink_actor& sink) const;
   void receive(const gossip_frame& in);
-  core::feature_support support_for_places() const;
-  /// Whether the epoch with this change may turn on `core::partition_places`.
-  bool allows_places(const core::epoch_change& change) const;
-  /// Whether a keyspace should be founded a little later, because it gets its
-  /// defaults only if the versions of all members are known.
-  bool awaits_versions();
   /// The successor of the newest epoch that this node would propose.
   core::changed_epoch next_with(const core::epoch_change& change) const;
   void propose(epoch_proposal& what, epoch_promise done);
@@ -67,10 +60,6 @@ private:
   /// 0 until a read of the rows has failed.
   uint64_t reload_at_ms_ = 0;
   uint64_t next_own_change_ms_ = 0;
-  /// 0 until a majority could have founded a keyspace.
-  uint64_t founding_due_ms_ = 0;
-  /// An operator has ended balancing, in order to roll the members back.
-  bool awaits_rollback_ = false;
 };
 
 /// CAF 0.17 constructs the state of an actor without arguments.

@@ -12,10 +12,9 @@ void epoch_peers::set_link(core::member_index m,
     links_[m] = link;
 }
 
-bool epoch_peers::reads_deltas(core::member_index m) const {
+bool epoch_peers::may_send_deltas() const {
   // Members may have started from different versions of the first epoch.
-  return !core::is_configured(store_.newest()->id)
-         && cx_.node->cluster.peers[m].supports(core::feature::epoch_deltas);
+  return !core::is_configured(store_.newest()->id);
 }
 
 void epoch_peers::send(core::member_index to, frame_kind kind,
@@ -38,7 +37,7 @@ void epoch_peers::send_epoch(core::member_index to) const {
 }
 
 void epoch_peers::send_delta(core::member_index to) const {
-  if (reads_deltas(to) && !delta_.empty())
+  if (may_send_deltas() && !delta_.empty())
     send(to, frame_kind::epoch_word, delta_);
   else
     send_epoch(to);

@@ -23,7 +23,7 @@ public:
   bool is_connected(size_t m) const {
     return m < links_.size() && links_[m] != nullptr;
   }
-  bool reads_deltas(core::member_index m) const;
+  bool may_send_deltas() const;
   void send(core::member_index to, frame_kind kind, std::string message) const;
   /// A member with a newer epoch responds with that epoch.
   void send_id(core::member_index to) const;

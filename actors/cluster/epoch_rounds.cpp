@@ -137,7 +137,8 @@ void epoch_rounds::send_to_voters(const core::paxos_message& what) {
     if (m == cx_.node->self)
       receive(m, what);
     else
-      peers_.send(m, frame_kind::paxos, peers_.reads_deltas(m) ? delta : full);
+      peers_.send(m, frame_kind::paxos,
+                  peers_.may_send_deltas() ? delta : full);
   }
 }
 
@@ -159,7 +160,7 @@ void epoch_rounds::learn_chosen() {
   auto delta = serialize(word);
   for (auto m : first)
     peers_.send(m, frame_kind::epoch_word,
-                peers_.reads_deltas(m) ? delta : full);
+                peers_.may_send_deltas() ? delta : full);
 }
 
 bool epoch_rounds::review_vote() {

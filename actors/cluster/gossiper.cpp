@@ -112,8 +112,6 @@ core::own_state gossiper_state::own() {
   out.catching_up = node->disk.catching_up || node->disk.doubt.is_raised();
   out.moving = moving();
   out.written = node->disk.written;
-  out.token_format = core::newest_token_format;
-  out.epoch_format = core::newest_epoch_format;
   out.disk_full = node->disk.full;
   out.told = node->cluster.peers[node->self].told.get();
   out.told.disk_room = node->disk.room;
@@ -337,12 +335,6 @@ void gossiper_state::share_row(core::member_index m) {
   if (!row.host.empty())
     node->cluster.addresses.tell(m, {row.id, row.host, row.port});
   peer.health = static_cast<uint8_t>(membership->view().state_of(m));
-  // Until it is heard from, the format stored by an earlier run applies.
-  // The first version of a row is blank.
-  if (row.version > 1
-      && peer.epoch_format.exchange(row.epoch_format) != row.epoch_format
-      && node->hooks.on_epoch_format_met)
-    node->hooks.on_epoch_format_met(row.id, row.epoch_format);
   peer.told.set(row.told);
   note_redis_address(row, peer);
 }

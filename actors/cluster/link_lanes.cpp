@@ -44,7 +44,7 @@ void link_lanes::dial(const channel_session& link_session,
   peer_workers = std::min(peer_workers, core::max_workers);
   ours_.lanes = core::lane_count(ours_.workers, peer_workers, peers);
   theirs_ = core::lane_plan{ours_.lanes, peer_workers, node_->self};
-  link_session_ = link_session;
+  link_session_ = link_session.id;
   address_ = std::move(address);
   lanes_.resize(ours_.lanes);
   for (uint32_t i = 0; i < ours_.lanes; ++i)
@@ -54,13 +54,12 @@ void link_lanes::dial(const channel_session& link_session,
 void link_lanes::dial_lane(uint32_t number) {
   auto& x = lanes_[number];
   x.session = random_();
-  auto config
-    = lane_config({peer_link_actor{}, x.session, 0, link_session_.features});
+  auto config = lane_config({peer_link_actor{}, x.session, 0});
   config.address = address_;
   config.hello.set_member_high(node_->me().id.high);
   config.hello.set_member_low(node_->me().id.low);
   config.hello.set_session(x.session);
-  config.hello.set_link_session(link_session_.id);
+  config.hello.set_link_session(link_session_);
   config.hello.set_lanes(ours_.lanes);
   config.hello.set_lane(number);
   x.handle
@@ -85,9 +84,8 @@ std::string link_lanes::accept(const channel_session& link_session,
     return "the peer has lost a lane";
   stop(x);
   x.session = in.session();
-  x.handle = start_(
-    lane_config({from, x.session, in.clock_us(), link_session.features}),
-    ours_.worker_of(in.lane()), std::nullopt);
+  x.handle = start_(lane_config({from, x.session, in.clock_us()}),
+                    ours_.worker_of(in.lane()), std::nullopt);
   link_->monitor(x.handle);
   return {};
 }
@@ -167,7 +165,7 @@ void link_lanes::close() {
     stop(x);
   lanes_.clear();
   theirs_.reset();
-  link_session_ = {};
+  link_session_ = 0;
 }
 
 } // namespace covey

@@ -75,7 +75,7 @@ private:
   core::lane_plan ours_;
   // Set only while this node is the one that dials.
   std::optional<core::lane_plan> theirs_;
-  channel_session link_session_;
+  uint64_t link_session_ = 0;
   core::member_address address_;
 };
 

@@ -133,7 +133,7 @@ link_sender::batch_tail link_sender::tail_of(const core::frame_piece& piece) {
 }
 
 bool link_sender::may_pass(uint64_t stream, size_t bytes) const {
-  if (!session_.features.reads_pieces || stream == core::urgent_stream)
+  if (stream == core::urgent_stream)
     return true;
   // The receiver would have to copy every request of a batch that is cut.
   auto max_bytes
@@ -158,8 +158,7 @@ void link_sender::send(const partition_frame& frame) {
   // so that a backlog does not look like a failed host.
   auto size = frame.bytes.size();
   auto is_small = size <= core::small_frame_bytes;
-  auto is_paced = session_.features.reads_pieces
-                  && frame.stream != core::urgent_stream
+  auto is_paced = frame.stream != core::urgent_stream
                   && (!is_small || queue_.has(frame.stream));
   if (is_paced ? !queue_.admits(size)
                : !is_small && credit_.bytes_under_way() > max_bytes_)
@@ -176,8 +175,7 @@ void link_sender::send(const partition_frame& frame) {
 
 void link_sender::send_unpaced(const core::shared_bytes& partitions) {
   auto size = partitions.size();
-  if (session_.features.reads_pieces
-      && size > std::max(window_.whole_bytes(), core::max_piece_bytes)) {
+  if (size > std::max(window_.whole_bytes(), core::max_piece_bytes)) {
     // Many small entries make a large frame. Its pieces show progress.
     auto step = window_.piece_bytes();
     for (size_t offset = 0; offset < size; offset += step) {
@@ -246,9 +244,8 @@ void link_sender::flush() {
 }
 
 void link_sender::write(std::string& batch, const batch_tail& tail) {
-  auto has_mark = session_.features.reads_pieces
-                  && (std::exchange(must_mark_, false) || tail.is_piece
-                      || window_.needs_mark(batch.size() + tail.bytes.size()));
+  auto has_mark = (std::exchange(must_mark_, false) || tail.is_piece
+                   || window_.needs_mark(batch.size() + tail.bytes.size()));
   if (has_mark)
     append_number_frame(batch, frame_kind::mark, window_.next_mark());
   if (!tail.header.empty())
@@ -258,7 +255,7 @@ void link_sender::write(std::string& batch, const batch_tail& tail) {
   auto bytes = batch.size() + more_bytes.size();
   credit_.sent(bytes - tail.counted_bytes);
   reported_ = received_;
-  if (session_.features.compresses)
+  if (crosses_data_centres_)
     pack(batch.append(std::exchange(more_bytes, {})));
   auto wire_bytes = batch.size() + more_bytes.size();
   window_.sent({bytes, wire_bytes, tail.paced_bytes});

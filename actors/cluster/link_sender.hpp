@@ -16,22 +16,11 @@
 
 namespace covey {
 
-/// The optional frames that a session uses, as agreed in its handshake.
-struct session_features {
-  /// The peer is in another data centre and reads compressed batches.
-  bool compresses = false;
-  /// Otherwise nothing is cut or paced.
-  bool reads_pieces = false;
-  /// Otherwise each request and response is a Protobuf frame.
-  bool reads_compact = false;
-};
-
 struct channel_session {
   peer_link_actor remote;
   uint64_t id = 0;
   /// The peer's clock during the handshake.
   uint64_t peer_clock_us = 0;
-  session_features features;
 };
 
 /// Heartbeats, gossip and partition frames without a stream never wait. Other

@@ -109,8 +109,7 @@ void peer_channel::send(replica_ops& ops) {
     if (transfer != nullptr)
       for (auto& near : transfer->relay_to)
         near.second = add(near.second, op.deadline_us);
-    if (session().features.reads_compact
-        && compact.append(op, correlation, op.deadline_us + offset_us))
+    if (compact.append(op, correlation, op.deadline_us + offset_us))
       sender_.count_frame();
     else
       append_request(op, correlation);
@@ -162,7 +161,7 @@ void peer_channel::send(replica_answers& answers) {
                     + " has too many response bytes in flight to " + peer().name
                     + "; try again later");
     }
-    if (session().features.reads_compact && compact.append(a)) {
+    if (compact.append(a)) {
       sender_.count_frame();
     } else {
       to_wire_without_bytes(a, answer_);

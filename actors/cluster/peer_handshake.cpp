@@ -32,12 +32,13 @@ Message handshake_message(const link_context& cx, uint64_t session) {
   out.set_clock_us(node.wall_us());
   out.set_history(core::encode(*node.cluster.history()));
   out.set_configured_hash(node.configured_hash);
+  // Without these, a node of release 0.6.0 would use forms that are gone.
   out.set_unpacks(true);
   out.set_reads_pieces(true);
   out.set_reads_compact(true);
+  out.set_has_surveyor(true);
   out.set_workers(node.worker.count());
   out.set_has_bus(node.redis_port != 0);
-  out.set_has_surveyor(true);
   out.set_newest_version(core::newest_epoch_format);
   out.set_offered_version(node.cluster.version.offered());
   for (const auto& inc : node.disk.incarnations)
@@ -48,11 +49,12 @@ Message handshake_message(const link_context& cx, uint64_t session) {
 /// A peer that remembers a lost disk of this node may run any release that the
 /// epoch allows, because this node has taken the cluster for a new one.
 template <class Message>
-uint32_t version_to_check(const link_context& cx, const Message& in) {
-  return in.newest_version() >= cx.view->epoch().version
-             && cx.node->has_forgotten(in.known_run())
-           ? core::newest_epoch_format
-           : in.newest_version();
+handshake_versions versions_to_check(const link_context& cx,
+                                     const Message& in) {
+  auto is_excused = in.newest_version() >= cx.view->epoch().version
+                    && cx.node->has_forgotten(in.known_run());
+  return {is_excused ? core::newest_epoch_format : in.newest_version(),
+          in.offered_version()};
 }
 
 core::epoch_id newest_epoch_of(const std::string& history) {
@@ -104,7 +106,7 @@ std::string peer_handshake::check(const wire::PeerHello& in) const {
     return "the connecting node was removed from the cluster";
   auto error = check_epoch(in);
   return error.empty()
-           ? check_process(in.protocol(), in.run(), version_to_check(cx_, in))
+           ? check_process(in.protocol(), in.run(), versions_to_check(cx_, in))
            : error;
 }
 
@@ -133,7 +135,7 @@ std::string peer_handshake::check_epoch(const wire::PeerHello& in) const {
 }
 
 std::string peer_handshake::check_process(uint32_t protocol, uint64_t run,
-                                          uint32_t newest_version) const {
+                                          handshake_versions versions) const {
   if (protocol != peer_protocol)
     return "peer protocol version " + std::to_string(protocol)
            + " is incompatible with version " + std::to_string(peer_protocol)
@@ -144,7 +146,10 @@ std::string peer_handshake::check_process(uint32_t protocol, uint64_t run,
   if (!core::is_plausible_run(run))
     return "boot generation " + std::to_string(run)
            + " in the handshake is invalid";
-  return check_version(newest_version);
+  if (versions.offered < core::oldest_cluster_version)
+    return cx_.peer().name + " has a cluster version below 0.6.0: "
+           + std::string{core::too_old_advice};
+  return check_version(versions.newest);
 }
 
 std::string peer_handshake::check_version(uint32_t newest_version) const {
@@ -223,7 +228,7 @@ peer_handshake::check(const wire::PeerWelcome& in,
     out.error = "a different member responded at that address";
   } else {
     out.error
-      = check_process(in.protocol(), in.run(), version_to_check(cx_, in));
+      = check_process(in.protocol(), in.run(), versions_to_check(cx_, in));
   }
   out.is_expected = is_peer_behind_ || out.has_epoch || other;
   return out;

@@ -47,7 +47,7 @@ public:
 private:
   std::string check_epoch(const wire::PeerHello& in) const;
   std::string check_process(uint32_t protocol, uint64_t run,
-                            uint32_t newest_version) const;
+                            handshake_versions versions) const;
 
   const link_context& cx_;
   bool is_peer_behind_ = false;

@@ -43,8 +43,7 @@ void peer_lane_state::accept() {
 void peer_lane_state::open(const peer_link_actor& remote,
                            uint64_t peer_clock_us) {
   self_->monitor(remote);
-  channel_->open(
-    {remote, config_.session.id, peer_clock_us, config_.session.features});
+  channel_->open({remote, config_.session.id, peer_clock_us});
   channel_->flush();
 }
 

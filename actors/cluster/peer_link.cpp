@@ -258,14 +258,10 @@ void peer_link_state::begin_session(const peer_link_actor& remote,
   session_ = in.session();
   redial_.on_connected();
   self_->monitor(remote);
-  session_features features{cx_.crosses_data_centres() && in.unpacks(),
-                            in.reads_pieces(), in.reads_compact()};
-  channel_.open({remote, session_, in.clock_us(), features});
-  cx_.signals().versions = handshake_versions{
-    std::max(in.newest_version(),
-             core::format_of(core::feature::first_release)),
-    in.offered_version()};
-  announce_up(in.run(), in.has_surveyor(), in.has_bus());
+  channel_.open({remote, session_, in.clock_us()});
+  cx_.signals().versions
+    = handshake_versions{in.newest_version(), in.offered_version()};
+  announce_up(in.run(), in.has_bus());
   schedule_flush();
   if (handshake_.detect_data_loss(in))
     renew_shards();
@@ -358,8 +354,7 @@ void peer_link_state::follow_connection() {
     self_->move_to(*remote->loop);
 }
 
-void peer_link_state::announce_up(uint64_t run, bool has_surveyor,
-                                  bool has_bus) {
+void peer_link_state::announce_up(uint64_t run, bool has_bus) {
   cx_.signals().up = true;
   cx_.node->cluster.was_linked = true;
   cx_.node->log->info("peer-link to {} is up", cx_.peer().name);
@@ -380,7 +375,7 @@ void peer_link_state::announce_up(uint64_t run, bool has_surveyor,
   for (const auto& host : with_.servers.caches)
     tell(host, as_replica);
   if (with_.surveyor)
-    tell(with_.surveyor, has_surveyor ? as_gossip_link : gossip_link_actor{});
+    tell(with_.surveyor, as_gossip_link);
   if (with_.bus && has_bus)
     tell(with_.bus, as_gossip_link);
 }

@@ -79,7 +79,7 @@ private:
   /// Moves the actor to the loop of its connection, so that batches need no
   /// change of threads.
   void follow_connection();
-  void announce_up(uint64_t run, bool has_surveyor, bool has_bus);
+  void announce_up(uint64_t run, bool has_bus);
   void announce_down();
   void end_session(const std::string& why);
   void on_down(const caf::down_msg& down);

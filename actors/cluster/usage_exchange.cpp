@@ -69,7 +69,7 @@ usage_exchange::choose_collector(const core::cluster_view& view) const {
   for (core::member_index m = 0; m < node_->self; ++m)
     if (const auto& peer = node_->cluster.peers[m];
         view.at(m).state != core::member_state::removed && peer.up
-        && peer.health == 0 && peer.supports(core::feature::quotas))
+        && peer.health == 0)
       return m;
   return node_->self;
 }

@@ -323,7 +323,6 @@ void coordinator_state::adopt(view_ptr next) {
       on_disconnect(m);
   for (auto& x : early_.leave())
     admit(x.from, x.op);
-  publish_token_format();
 }
 
 void coordinator_state::release_unused_views() {
@@ -363,14 +362,6 @@ void coordinator_state::on_disconnect(core::member_index m) {
   });
   for (auto& a : lost)
     on_response(m, a);
-}
-
-void coordinator_state::publish_token_format() {
-  const auto& node = *cx_.node;
-  auto format = cx_.router.common_token_format();
-  if (format && node.cluster.token_format.exchange(*format) != *format
-      && node.hooks.on_token_format)
-    node.hooks.on_token_format(*format);
 }
 
 void coordinator_state::relay(replica_ops& ops) {
@@ -472,7 +463,6 @@ coordinator_actor::behavior_type coordinator_state::make_behavior() {
     },
     [this](liveness_atom, liveness_ptr& liveness) {
       cx_.router.set_liveness(std::move(liveness));
-      publish_token_format();
     },
     [this](view_atom, view_ptr& next) {
       handle([&] {

@@ -47,7 +47,6 @@ private:
   void resume_waiting(std::optional<core::member_index> connected);
   /// Fails the operations sent to `m`, in case its link has crashed.
   void on_disconnect(core::member_index m);
-  void publish_token_format();
   /// Passes another coordinator's writes to replicas in this data centre.
   void relay(replica_ops& ops);
   void flush();

@@ -56,8 +56,7 @@ std::string encode_context(const path_context& cx, const pending_request& r,
                            core::token token) {
   auto& requests = token.requests;
   // Under lww, timestamps decide and request ids are not needed.
-  if (cx.node->cluster.token_format < core::newest_token_format
-      || r.keyspace->policy == core::conflict_policy::lww) {
+  if (r.keyspace->policy == core::conflict_policy::lww) {
     requests.clear();
   } else if (!requests.empty()) {
     auto since_us = cx.node->date_us() - cx.config.copies_live_us;

@@ -194,17 +194,4 @@ replica_router::sort_replicas(const core::preference_list& list) const {
   return result;
 }
 
-std::optional<uint32_t> replica_router::common_token_format() const {
-  auto format = core::newest_token_format;
-  for (core::member_index m = 0; m < view_->members(); ++m) {
-    if (view_->at(m).state == core::member_state::removed
-        || liveness_->state_of(m) == core::health::down)
-      continue;
-    if (!liveness_->is_met(m))
-      return std::nullopt;
-    format = std::min(format, liveness_->token_format(m));
-  }
-  return format;
-}
-
 } // namespace covey

@@ -81,9 +81,6 @@ public:
   }
   /// The reachable replicas, best first.
   core::home_order rank(const core::preference_list& list) const;
-  /// The newest context format that all live members read; nothing until all
-  /// of them have reported one.
-  std::optional<uint32_t> common_token_format() const;
 
   /// The operations on `slot` that wait to be sent to the member `to`.
   std::vector<replica_op>& batch_for(core::member_index to, uint16_t slot) {

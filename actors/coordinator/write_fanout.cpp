@@ -28,10 +28,7 @@ std::optional<uint8_t> pick_relay(const replica_router& router,
   if (core::count(group) < 2)
     return std::nullopt;
   for (uint8_t i = 0; i < r.home_count(); ++i)
-    // The first release does not relay.
-    if (core::contains(group, i) && router.takes_writes(r.list[i])
-        && core::has_feature(router.liveness().epoch_format(r.list[i]),
-                             core::feature::relayed_writes))
+    if (core::contains(group, i) && router.takes_writes(r.list[i]))
       return i;
   return std::nullopt;
 }

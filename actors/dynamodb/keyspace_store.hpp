@@ -81,9 +81,6 @@ public:
   uint32_t catalog_changes() const override {
     return progress_->changes;
   }
-  bool may_use(core::feature wanted) const override {
-    return features_.has(wanted);
-  }
   uint64_t recovery_era() const override;
   core::dynamodb::keyspace_regions regions() const override {
     return {host_.view().epoch(), name_};
@@ -116,9 +113,6 @@ public:
   void set_encrypted_disks(bool x) {
     has_encrypted_disks_ = x;
   }
-  void set_features(core::feature_set x) {
-    features_ = x;
-  }
 
 private:
   /// Null if the keyspace is missing or unsuitable.
@@ -133,7 +127,6 @@ private:
   usage_source usage_;
   std::function<core::dynamodb::archive_state()> archive_;
   std::function<bool(const core::dynamodb::trigger_report&)> trigger_inbox_;
-  core::feature_set features_;
   bool has_encrypted_disks_ = false;
 };
 

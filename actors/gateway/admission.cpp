@@ -177,10 +177,7 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
   // A node with a higher limit may have stored the key, so reads and deletes go
   // to the data.
   auto key_bytes = core::longest_stored_key(ks);
-  if (auto limit
-      = core::key_limit(config_.max_key_bytes, ks,
-                        core::has_feature(node_->cluster.version.current,
-                                          core::feature::long_keys));
+  if (auto limit = core::key_limit(config_.max_key_bytes, ks);
       op.key.size() > limit
       && (op.key.size() > key_bytes || adds_data(op, *node_->procedures))) {
     text = size_and_limit(op.key.size(), limit);

@@ -8,8 +8,6 @@
 namespace covey {
 
 /// With access control, replaces the pin of a scan by its `core::pin_of_user`.
-/// It does not while a member is known to run an older version, whose gateway
-/// would look for the original pin.
 void note_pin_owner(client_op& op, const node_context& node,
                     const caf::strong_actor_ptr& sender);
 

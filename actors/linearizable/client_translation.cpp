@@ -1,6 +1,5 @@
 #include "covey/actors/linearizable/client_translation.hpp"
 
-#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/operation_slot.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
@@ -359,10 +358,6 @@ std::optional<client_answer> translate_native(client_op& op,
     result.request.writes = transact->body.writes();
   }
   result.request.may_be_stale = is_eventual_read(op);
-  if (auto* scan = op.find<client_scan>();
-      scan != nullptr && scan->only_keys
-      && !support_of(core::feature::key_only_scans, node).by_majority())
-    scan->only_keys.reset();
   // A restore drops what has expired; other writes start a time to live.
   auto date_us = op.is<client_restore>() ? node.expired_us()
                  : op.is<value_write>()  ? ttl_start_us(node)

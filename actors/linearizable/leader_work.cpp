@@ -40,8 +40,7 @@ void leader_work::run(storage::session& session, task x) {
                    : 0;
   if (x.members)
     executor_->sessions().step(*x.members, options_.now_us() / 1000);
-  if (x.context.may_stage_entries)
-    pieces = executor_->cut_pieces();
+  pieces = executor_->cut_pieces();
   rows_.close();
 }
 

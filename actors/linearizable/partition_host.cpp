@@ -49,9 +49,8 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
-  features_ = features_of_all(*node_);
-  has_partitions_ = core::has_feature(core::format_of(view_->epoch()),
-                                      core::feature::linearizable);
+  features_ = allowed_features(*node_);
+  has_partitions_ = core::has_had_partitions(view_->epoch());
   for (auto m : view_->renewed()) {
     links_.erase(m);
     partitions_->disconnected(m);
@@ -305,13 +304,13 @@ void partition_host_state::tick() {
   helpers_->stop_idle(now_ms);
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
-  features_ = features_of_all(*node_);
+  features_ = allowed_features(*node_);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();
   clients_->retry_waiting(*view_, now_ms);
   clients_->expire_feed_waits(now_ms);
-  steps_->tick(features_);
+  steps_->tick();
   report_repairs(partitions_->tick(conditions()));
   publish();
   schedule_turn();

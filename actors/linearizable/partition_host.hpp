@@ -110,9 +110,9 @@ private:
     std::optional<uint64_t> change_pending;
     uint64_t next_report = 0;
   } times_;
-  /// `core::format_of` says that the epoch has, or has had, partitions.
+  /// The epoch has, or has had, partitions.
   bool has_partitions_ = false;
-  /// The features that all members had at the last tick or view.
+  /// The features that were allowed at the last tick or view.
   core::feature_set features_;
   bool is_proposing_ = false;
   bool turn_scheduled_ = false;

@@ -20,14 +20,6 @@ constexpr uint64_t slow_run_us = 500;
 /// its job look like a slow disk.
 constexpr uint64_t helper_turn_us = 50'000;
 
-// Storing, sending and applying a larger entry may stall a host for longer than
-// the election timeout, so the replicas are told first. Entries are this large
-// only until the upgrade to 0.6.0 is finished.
-constexpr size_t large_entry_bytes = 4 << 20;
-constexpr uint64_t announcement_us = 10'000;
-constexpr uint64_t min_stall_ms = 1'500;
-constexpr uint64_t stalled_bytes_per_ms = 25'000;
-
 bool is_plain_batch(const received_batch& x) {
   return x.batch.is_plain_read;
 }
@@ -134,7 +126,7 @@ bool partition_leader::may_write(const std::vector<received_batch>& queue,
 bool partition_leader::has_work(const std::vector<received_batch>& queue,
                                 const turn_budget& budget) const {
   if (*phase_ != phase::idle)
-    return *phase_ == phase::done && announced_us_ == 0;
+    return *phase_ == phase::done;
   if (queue.empty() || is_closed() || is_log_congested()
       || (needs_long_run_ && budget.long_operations == 0)
       || (awaited_memory_ && !awaited_memory_->is_admitted()))
@@ -264,22 +256,6 @@ void partition_leader::start(std::vector<received_batch>& queue,
   *phase_ = phase::done;
 }
 
-bool partition_leader::announce_large_entry() {
-  auto bytes = work_->executor()->backlog().entry_bytes;
-  if (bytes < large_entry_bytes)
-    return false;
-  auto now_us = host_.execution.now_us();
-  if (announced_us_ != 0)
-    return now_us < announced_us_ + announcement_us;
-  announced_us_ = now_us + 1;
-  auto notice = notice_of(id_, core::notice::large_entry,
-                          min_stall_ms + bytes / stalled_bytes_per_ms);
-  host_.notify(raft_.group().self, notice);
-  for (const auto& replica : raft_.as_leader()->replicas())
-    host_.notify(replica.first, notice);
-  return true;
-}
-
 void partition_leader::propose(std::vector<received_batch>& queue,
                                turn_budget& budget) {
   if (storage::is_damage(work_->failure())) {
@@ -290,9 +266,6 @@ void partition_leader::propose(std::vector<received_batch>& queue,
     return;
   }
   host_.store.check(work_->failure());
-  if (announce_large_entry())
-    return;
-  announced_us_ = 0;
   *phase_ = phase::idle;
   budget.chores -= std::min(budget.chores, work_->deleted_rows);
   auto needs_memory = work_->meter().has_postponed_large_operation();

@@ -152,8 +152,6 @@ private:
   void lend(leader_work::task x, bool is_long);
   void start(std::vector<received_batch>& queue,
              const core::host_context& context, turn_budget& budget);
-  /// True while a large entry must wait for its announcement to leave.
-  bool announce_large_entry();
   void propose(std::vector<received_batch>& queue, turn_budget& budget);
 
   const services& host_;
@@ -178,7 +176,6 @@ private:
   /// applied.
   uint64_t fence_index_ = 0;
   bool records_changes_ = false;
-  uint64_t announced_us_ = 0;
   uint64_t spoiled_us_ = 0;
   core::split_report splits_;
   core::lock_report locks_;

@@ -170,8 +170,7 @@ void partition_node::seek_relay(core::member_index peer,
                                 const core::batch_response& x) {
   if (x.what != core::batch_response::kind::leader_report || x.relay
       || !x.results.empty() || !x.leader || *x.leader == peer
-      || *x.leader == self_ || monitor_.is_alive(*x.leader, x.partition)
-      || !features_.has(core::feature::relayed_batches))
+      || *x.leader == self_ || monitor_.is_alive(*x.leader, x.partition))
     return;
   core::batch probe{x.partition, 0, {0, 1}, false, {}};
   probe.relay = path_to(*x.leader);
@@ -196,8 +195,6 @@ void partition_node::take_response(core::member_index from,
       repairs_->receive(from, x);
     return;
   }
-  if (results == core::notice::large_entry)
-    monitor_.expect_stall(x.number.sequence);
   if (results == core::notice::large_entry || results == core::notice::busy)
     router_.on_busy(x.partition, now_ms());
   else if (auto epoch = core::decode_logged_epoch(results))
@@ -205,24 +202,20 @@ void partition_node::take_response(core::member_index from,
 }
 
 void partition_node::send_batch(core::member_index to, core::batch x) {
-  // Any feature of release 0.4 shows that no member misreads these flags.
-  x.wants_times = to == self_ || features_.has(core::feature::shared_sources);
-  x.is_plain_read = x.is_plain_read && x.wants_times;
+  x.wants_times = true;
   if (to == self_)
     return take_batch(self_, std::move(x));
   // Any member may reach a replica that this node does not.
   if (x.items.empty() && !x.writes && !monitor_.is_connected(to)
-      && !relays_.relay_to(to) && features_.has(core::feature::relayed_batches))
+      && !relays_.relay_to(to))
     if (auto bridge = monitor_.connected_peer(self_, random_())) {
       auto probe = x;
       probe.relay = path_to(to);
       outbox_.add(*bridge, std::move(probe));
     }
-  if (features_.has(core::feature::shared_sources))
-    core::share_sources(x.items);
+  core::share_sources(x.items);
   // Each copy of a batch reads the term anew, after its requests have arrived.
-  if (features_.has(core::feature::read_witnesses) && replicas_ && !x.writes
-      && !x.may_be_stale && !x.items.empty()
+  if (replicas_ && !x.writes && !x.may_be_stale && !x.items.empty()
       && view_->at(to).state != core::member_state::removed)
     if (const auto* replica = replicas_->find(x.partition))
       x.witness = witness_for(replica->raft(), core::voter_of(view_->at(to)));
@@ -402,7 +395,6 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
-  features_ = now.features;
   now_ms_.reset();
   if (hurry_ms_ && now_ms() >= *hurry_ms_) {
     hurry_ms_.reset();
@@ -432,8 +424,7 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   out.completions = router_.take_completions();
   out.feed_notices.swap(feed_notices_);
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
-  if (majority_ms_ != UINT64_MAX
-      && now.features.has(core::feature::majority_age))
+  if (majority_ms_ != UINT64_MAX)
     header.majority_age_ms = static_cast<uint32_t>(
       std::min<uint64_t>(now_ms() - majority_ms_, UINT32_MAX));
   for (auto to : heartbeats_)

@@ -138,8 +138,6 @@ private:
   /// The large messages that their links were delivering at the last tick.
   std::vector<core::frame_outbox::transit> in_transit_;
   core::relay_table relays_;
-  /// As of the last turn.
-  core::feature_set features_;
   std::optional<uint64_t> now_ms_;
   /// When the leaders must send what they have deferred.
   std::optional<uint64_t> hurry_ms_;

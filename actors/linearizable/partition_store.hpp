@@ -135,7 +135,7 @@ private:
   std::string value_;
 };
 
-/// Writes all applied entries to the rows table, as release 0.3 expects them.
+/// Writes all applied entries to the rows table, which shortens the next start.
 /// No other store may be open. Returns false after a failure, or once
 /// `has_time` is false.
 bool write_out_partitions(storage::engine& engine,

@@ -66,22 +66,13 @@ core::host_context context_of(const core::placed_keyspace& ks,
                            ? result.root_slot
                            : core::first_slot_of_partition(ks, id.index + 1)};
   result.limits = options.limits;
-  result.limits.key_bytes = core::key_limit(
-    result.limits.key_bytes, ks, now.features.has(core::feature::long_keys));
+  result.limits.key_bytes = core::key_limit(result.limits.key_bytes, ks);
   result.eviction = room_of(ks, id, now);
   if (now.quotas != nullptr) {
     result.over_quota = now.quotas->size_rejections(ks);
     result.is_far_over_quota
       = result.over_quota != nullptr && now.quotas->is_far_over(ks);
   }
-  result.may_defer = now.features.has(core::feature::deferred_operations);
-  result.has_failure_codes = now.features.has(core::feature::failure_codes);
-  result.may_stage_entries = now.features.has(core::feature::staged_entries);
-  result.has_checked_points = now.features.has(core::feature::checked_points);
-  result.may_pack_collections
-    = now.features.has(core::feature::packed_collections);
-  result.may_expire_fields = now.features.has(core::feature::hash_field_expiry);
-  result.may_split_strings = now.features.has(core::feature::string_pieces);
   return result;
 }
 
@@ -403,8 +394,7 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
   share_retained_bytes(replicas_, retention_,
                        std::exchange(log_has_grown_, false));
   services_.ticked_us = now_us;
-  services_.members
-    = now.features.has(core::feature::expiring_results) ? member_ids_ : nullptr;
+  services_.members = member_ids_;
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
   core::raft::unfit_voters unfit;

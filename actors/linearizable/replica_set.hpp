@@ -62,7 +62,7 @@ struct node_conditions {
   std::function<bool(core::member_index)> vouches_for_clock = nullptr;
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
-  /// The features that all members have.
+  /// The features that the cluster version allows.
   core::feature_set features{core::newest_epoch_format};
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;

@@ -30,7 +30,6 @@ void row_repairer::tick(uint64_t now_ms, uint32_t round_trip_ms,
                         const core::feature_set& features) {
   now_ms_ = now_ms;
   timeout_ms_ = repair_timeout_ms + 2 * uint64_t{round_trip_ms};
-  may_ask_ = features.has(core::feature::range_repair);
   may_ask_for_overlap_ = features.has(core::feature::overlap_repair);
   if (auto peer = chunk_ ? chunk_->asked() : std::nullopt;
       peer && links_.is_transferring(*peer))
@@ -175,9 +174,7 @@ void row_repairer::compare(core::row_chunk own, uint64_t applied) {
     ++last_request_, replicas_.find(*x.partition)->raft().group().era(),
     applied,         x.from,
     own.end,         core::hash64(own.rows)};
-  chunk_.emplace(std::move(request), std::move(own),
-                 may_ask_ ? links_.peers(*x.partition)
-                          : std::vector<core::member_index>{},
+  chunk_.emplace(std::move(request), std::move(own), links_.peers(*x.partition),
                  now_ms_);
 }
 
@@ -211,8 +208,6 @@ void row_repairer::give_up(const core::row_changes& known,
   else
     news_.ranges.push_back(
       {*x.partition, core::describe_rows(x.from, end), true});
-  if (!may_ask_)
-    engine_.report_unrepairable_damage();
   auto& patcher = replicas_.store().rows().patcher();
   if (known.empty()) {
     replicas_.store().session().mark_damage(storage::partition_rows_table,

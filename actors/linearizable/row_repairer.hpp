@@ -86,8 +86,7 @@ private:
   uint64_t last_request_;
   uint64_t now_ms_ = 0;
   uint64_t timeout_ms_ = 0;
-  /// Whether all members understand a `rows_request`, and an `overlap_request`.
-  bool may_ask_ = false;
+  /// Whether all members understand an `overlap_request`.
   bool may_ask_for_overlap_ = false;
   bool has_damage_ = false;
 

@@ -1,7 +1,6 @@
 #include "covey/actors/linearizable/split_runner.hpp"
 
 #include "covey/actors/node/keyspace_scope.hpp"
-#include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/linearizable/host_share.hpp"
 
@@ -51,11 +50,6 @@ bool has_automatic_splits(const core::cluster_view& view) {
 bool may_need_split(const core::split_report& x) {
   return x.advice || x.load.advice || x.load.hot_key || x.stale_load.advice
          || x.stale_load.hot_key;
-}
-
-bool awaits_upgrade(const core::keyspace& ks, const node_context& node) {
-  return core::may_reuse_labels(ks)
-         && !all_support(core::feature::reused_labels, node);
 }
 
 /// A peer reports only its busiest worker.
@@ -129,8 +123,6 @@ std::string split_runner::why_split_waits(const core::cluster_view& view,
                                           const replica_report& leader) const {
   if (!view.epoch().changes.empty())
     return "a membership or replication change is in progress";
-  if (awaits_upgrade(ks, *node_))
-    return "not all members are upgraded";
   auto shortage
     = core::shortage_for_split(view, ks, size_of(ks, leader), disk_room(view));
   return shortage ? shortage->reason : std::string{};
@@ -343,7 +335,7 @@ split_runner::advised_split(const core::cluster_view& view) const {
     if (auto split = judge(view, *ks, x).split;
         split && why_split_waits(view, *ks, x).empty())
       return std::move(*split);
-    if (auto merge = x.splits.advises_merge && !awaits_upgrade(*ks, *node_)
+    if (auto merge = x.splits.advises_merge
                        ? core::automatic_merge(view.epoch(), *ks, x.partition)
                        : std::nullopt)
       return std::move(*merge);

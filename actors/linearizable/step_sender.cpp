@@ -56,8 +56,7 @@ void step_sender::on_answer(const client_answer& x) {
   });
 }
 
-void step_sender::tick(core::feature_set features) {
-  features_ = features;
+void step_sender::tick() {
   round_trip_ms_ = 0;
   for (core::member_index m = 0; m < view_->members(); ++m)
     if (const auto& peer = node_->cluster.peers[m]; peer.up)

@@ -32,9 +32,6 @@ public:
   uint32_t round_trip_ms() const override {
     return round_trip_ms_;
   }
-  core::feature_set features() const override {
-    return features_;
-  }
   core::request_id new_attempt_id() override {
     return {random_() | 1, random_()};
   }
@@ -65,8 +62,8 @@ public:
   void adopt(view_ptr view) {
     view_ = std::move(view);
   }
-  /// Ends pauses, and follows the round trip and the features of all members.
-  void tick(core::feature_set features);
+  /// Ends pauses, and follows the round trip.
+  void tick();
   /// Finishes the overdue parts of these replicas.
   void resolve(const std::vector<replica_report>& replicas);
   void on_answer(const client_answer& x);
@@ -89,7 +86,6 @@ private:
   std::mt19937_64 random_;
   uint64_t next_op_id_;
   uint32_t round_trip_ms_ = 0;
-  core::feature_set features_;
   std::map<uint64_t, open_step> open_;
   std::map<uint32_t, std::vector<client_op>> outgoing_;
   std::vector<std::pair<std::function<void()>, context_ptr>> later_;

@@ -10,7 +10,6 @@
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/actors/node/version_signals.hpp"
-#include "covey/core/base/check.hpp"
 #include "covey/core/cluster/gossip/member_condition.hpp"
 #include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/caller_directory.hpp"
@@ -71,9 +70,6 @@ struct peer_state {
   /// them.
   std::atomic<core::sickness> sickness{core::sickness::none};
   std::atomic<core::fitness> fitness{core::fitness::fit};
-  /// The newest epoch format that the peer reports. 0: not known.
-  /// Written by: the runtime at start-up, and then the gossiper.
-  std::atomic<uint32_t> epoch_format{0};
   /// The load that the member last reported.
   /// Written by: the gossiper for a peer, and the autoscaler for this node.
   shared_load told;
@@ -87,11 +83,6 @@ struct peer_state {
   /// versions of the running process reads `up` first.
   std::atomic<handshake_versions> versions{handshake_versions{}};
 
-  /// Only for the features up to 0.5.0; member_features.hpp decides later ones.
-  bool supports(core::feature wanted) const {
-    COVEY_CHECK(!core::needs_cluster_version(wanted));
-    return core::has_feature(epoch_format, wanted);
-  }
   /// An idle link to a suspected peer must check its connection at once.
   bool needs_tick(uint64_t now_ms) const {
     return now_ms >= tick_due_ms || (health != 0 && up);
@@ -104,7 +95,6 @@ struct peer_state {
     health = 0;
     sickness = core::sickness::none;
     fitness = core::fitness::fit;
-    epoch_format = 0;
     versions = handshake_versions{};
     redis_port = 0;
     std::atomic_store(&redis_host, {});
@@ -180,9 +170,6 @@ struct cluster_signals {
   /// This node confirms no cache lease on an earlier epoch. With the initial
   /// value it confirms none, until the keeper has loaded its stored vote.
   std::atomic<uint64_t> voted_epoch{UINT64_MAX};
-  /// The newest context format that all members are known to read.
-  /// Written by: the runtime at start-up, and then the coordinators.
-  std::atomic<uint32_t> token_format{0};
   /// A port counts as full until this `wall_us`, because it refused a client.
   /// Written by: the port brokers of all workers.
   std::atomic<uint64_t> port_full_until_us{0};

@@ -24,15 +24,10 @@ struct node_hooks {
   std::function<void()> on_copy_confirmed;
   /// A peer has a newer boot generation.
   std::function<void(const core::uuid& peer, uint64_t run)> on_run_met;
-  /// A peer reports a different epoch format.
-  std::function<void(const core::uuid& peer, uint32_t format)>
-    on_epoch_format_met;
   /// Called periodically with the number of a peer's durable commits.
   std::function<void(const core::uuid& peer, uint64_t run, uint64_t written)>
     on_written_met;
-  /// cluster_signals::token_format has changed.
-  std::function<void(uint32_t format)> on_token_format;
-  /// Records the cluster version, which may be 0, and that the data directory
+  /// Records the cluster version, and that the data directory
   /// is no longer new. Returns whether both are on disk.
   std::function<bool(uint32_t version)> store_version;
   /// This node has adopted an epoch that removes it.

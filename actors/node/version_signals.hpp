@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/feature.hpp"
+
 #include <atomic>
 #include <cstdint>
 
@@ -15,11 +17,11 @@ struct alignas(8) handshake_versions {
 };
 
 struct version_signals {
-  /// The cluster version, or 0 if the cluster has none. It never falls below
-  /// that of an epoch.
+  /// The cluster version, or 0 while the node only has an `offer`. It never
+  /// falls below that of an epoch.
   /// Written by: the runtime at start-up, and then the epoch keeper, after the
   /// version is on disk and before it publishes an epoch that has it.
-  std::atomic<uint32_t> current{0};
+  std::atomic<uint32_t> current{core::newest_epoch_format};
   /// The version that a node on a new data directory offers until it knows
   /// whether the whole cluster is new. Otherwise 0.
   /// Written by: the same, and cleared only after `current` is set.

@@ -148,7 +148,7 @@ public:
   /// Replies with an array of replies, or nil if a watched key has changed.
   void call_atomically(atomic_calls x, reply_to done) const;
   /// The same as one `call` in a linearizable keyspace, for keys that are not
-  /// scattered. Needs `feature::pipelined_blocks`.
+  /// scattered.
   void call_block(atomic_calls x, call_messages messages,
                   std::vector<call_source> sources, reply_to done) const;
   /// False if the keys must be in one slot, and are not.

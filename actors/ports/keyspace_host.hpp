@@ -67,11 +67,6 @@ public:
   virtual bool is_sick(core::member_index) const {
     return false;
   }
-  /// For a feature that needs the cluster version. Only ports that use such a
-  /// feature need to know.
-  virtual bool may_use(core::feature) const {
-    return true;
-  }
   virtual uint64_t date_ms() const = 0;
   virtual uint64_t random() = 0;
   virtual const core::client_memory& memory() const = 0;

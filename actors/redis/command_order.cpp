@@ -42,9 +42,7 @@ bool command_order::may_start(const redis_request& request,
     return replies.empty();
   if (spec.has(flag::publishes))
     return may_publish(request, replies, claim);
-  claim.is_script = spec.has(flag::script)
-                    && !(host_.may_use(core::feature::named_scripts)
-                         && orders_by_leader(keyspace));
+  claim.is_script = spec.has(flag::script) && !orders_by_leader(keyspace);
   if (claim.is_script && scripts_ >= max_scripts_in_flight)
     return false;
   if (!request.is_valid())

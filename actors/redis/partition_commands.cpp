@@ -298,8 +298,7 @@ void add_for_leader(const redis_call& call, size_t position,
 
 bool is_pipelined_block(redis_host& host, const connection_state& connection) {
   if (!connection.multi.is_open()
-      || connection.multi.bytes() > max_pipelined_block_bytes
-      || !host.may_use(core::feature::pipelined_blocks))
+      || connection.multi.bytes() > max_pipelined_block_bytes)
     return false;
   uint32_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
   // A subscriber gets the earlier replies before a message of its own block.

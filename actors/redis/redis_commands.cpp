@@ -75,10 +75,8 @@ reply check_key_sizes(const redis_call& call, const core::keyspace* ks) {
   const auto& spec = *call.spec;
   if (!spec.writes || !spec.sets_pairs())
     return {};
-  auto limit = ks == nullptr
-                 ? core::short_key_bytes
-                 : core::key_limit(call.host.max_key_bytes(), *ks,
-                                   call.host.may_use(core::feature::long_keys));
+  auto limit = ks == nullptr ? core::short_key_bytes
+                             : core::key_limit(call.host.max_key_bytes(), *ks);
   for (auto key : spec.keys_in(call.arguments))
     if (key.size() > limit)
       return reply::error("ERR the key is too large: "
@@ -244,9 +242,7 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
   if (!spec.has(flag::script))
     return {};
   call_source named;
-  auto may_name
-    = sources != nullptr && call.host.may_use(core::feature::named_scripts);
-  auto* to = may_name ? &named : nullptr;
+  auto* to = sources != nullptr ? &named : nullptr;
   if (!spec.has(flag::function)) {
     if (!resolve_script(spec, arguments, call.host, call.client, to))
       return reply::error(no_such_script);
@@ -255,7 +251,7 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
              error.is_error()) {
     return error;
   }
-  auto is_named = may_name && named.text != nullptr;
+  auto is_named = named.text != nullptr;
   if (is_named)
     sources->push_back(std::move(named));
   if (!spec.writes)

@@ -137,18 +137,6 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
   return result;
 }
 
-/// Turns the kinds that release 056316c cannot decode into their RESP2 forms.
-void use_released_kinds(reply& x) {
-  if (x.what == reply::kind::verbatim)
-    x.text.erase(0, x.text.find(':') + 1);
-  if (x.what == reply::kind::boolean)
-    x.what = reply::kind::integer;
-  else if (x.what >= reply::kind::real)
-    x.what = reply::kind::bulk;
-  for (auto& item : x.items)
-    use_released_kinds(item);
-}
-
 /// The rights of the script's user may follow the SHA-1 in its argument.
 std::string_view sha_in(std::string_view argument) {
   return argument.substr(0, argument.find('\n'));
@@ -381,10 +369,7 @@ void register_procedures(core::procedure_table& table) {
     auto x = core::procedure_of(spec);
     if (spec.has(flag::script) && !spec.has(flag::by_hash))
       x.on_value = [&spec](const core::command_call& call) {
-        auto result = run_script(spec, call);
-        // The gateway that receives this reply may be of an earlier release.
-        use_released_kinds(result);
-        return result;
+        return run_script(spec, call);
       };
     if (x.on_value || x.on_rows)
       table.add(std::move(x));

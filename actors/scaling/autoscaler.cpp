@@ -1,6 +1,5 @@
 #include "covey/actors/scaling/autoscaler.hpp"
 
-#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/scaling/utilisation.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
@@ -190,25 +189,6 @@ bool autoscaler_state::is_down(core::member_index m) const {
               == core::health::down;
 }
 
-std::string autoscaler_state::who_cannot_read() const {
-  // Once somebody is named, all who join can.
-  if (view->epoch().scales.who)
-    return {};
-  auto support = support_of(core::feature::autoscaling, *node);
-  if (support.by_all())
-    return {};
-  auto m = support.lagging.front();
-  auto x = node->newest_view()->at(m);
-  if (is_down(m))
-    return "member " + x.name + " is down: start it, or run "
-           + (x.state == core::member_state::joining ? "'covey cancel "
-                                                     : "'covey remove ")
-           + x.name + "'";
-  return "member " + x.name
-         + (support.older == m ? " runs an older version: upgrade it"
-                               : " has not reported its version yet");
-}
-
 core::scaling_look autoscaler_state::look() {
   core::scaling_look result{now_ms() / 1000, node->date_us() / 1'000'000,
                             view->epoch(),   node->self,
@@ -220,11 +200,6 @@ core::scaling_look autoscaler_state::look() {
 }
 
 void autoscaler_state::act() {
-  if (auto why = who_cannot_read(); !why.empty()) {
-    report_.why = std::move(why);
-    report();
-    return;
-  }
   auto step = scaler->look(look());
   report_.why = scaler->why();
   if (step.change)

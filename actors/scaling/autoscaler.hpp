@@ -56,8 +56,6 @@ private:
   core::scaling_look look();
   std::vector<core::node_load> loads() const;
   bool is_down(core::member_index m) const;
-  /// Why nobody can be named yet: somebody could not read that. Empty: all can.
-  std::string who_cannot_read() const;
   void propose(core::epoch_change change);
   void call(core::scaling_call what);
   void report();

@@ -1,7 +1,6 @@
 #include "covey/actors/scaling/balancer.hpp"
 
 #include "covey/actors/node/clock_ms.hpp"
-#include "covey/actors/node/member_features.hpp"
 #include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
@@ -61,14 +60,6 @@ void balancer_state::begin_round(const view_ptr& view) {
   if (!has_partitions || planner != node_->self) {
     history_ = {};
     return publish({}, view->at(planner).name);
-  }
-  if (auto support = support_of(core::feature::partition_places, *node_);
-      !support.by_all()) {
-    wire::BalanceStatus status;
-    status.set_waiting(node_->newest_view()->at(support.lagging.front()).name
-                       + " is not known to run version 0.5.0 or later; start "
-                         "or upgrade it");
-    return publish(std::move(status), node_->me().name);
   }
   is_waiting_for_reply_ = true;
   self_->request(surveyor_, balance_request_timeout, survey_atom::value)

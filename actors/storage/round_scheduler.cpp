@@ -16,10 +16,6 @@ void round_scheduler::submit(shard_request request,
     turns_.renew(key, turn.round, now_us);
     const auto* holder = turns_.holder(key);
     auto held_ballot = holder != nullptr ? holder->ballot : 0;
-    if (turn.ballot == 0) {
-      turn.ballot = std::max(context_.node->date_us(), held_ballot + 1);
-      turn.timeout_us = legacy_timeout_us;
-    }
     if (turn.ballot <= held_ballot) {
       ready.add(request.from, ballot_refusal(request.op.id, held_ballot));
       return;

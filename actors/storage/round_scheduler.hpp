@@ -16,8 +16,6 @@ class round_scheduler {
 public:
   /// How long an unresponsive executor blocks other rounds on a key.
   static constexpr uint64_t timeout_us = 500'000;
-  /// Executors of release 056316c have no ballots and rely on this timeout.
-  static constexpr uint64_t legacy_timeout_us = 2'000'000;
 
   explicit round_scheduler(const shard_context& context) : context_(context) {}
 

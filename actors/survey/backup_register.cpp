@@ -1,6 +1,5 @@
 #include "covey/actors/survey/backup_register.hpp"
 
-#include "covey/actors/node/member_features.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>
@@ -54,8 +53,7 @@ bool backup_register::owes_cluster_id() const {
   auto view = node_->newest_view();
   const auto& members = view->epoch().members;
   auto first = std::find_if(members.begin(), members.end(), core::votes);
-  return first - members.begin() == node_->self
-         && all_support(core::feature::checked_points, *node_);
+  return first - members.begin() == node_->self;
 }
 
 wire::BackupRecord backup_register::changed_by(wire::BackupRecord x) const {

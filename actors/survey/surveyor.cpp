@@ -55,10 +55,7 @@ void surveyor_state::begin_round() {
   round_->deadline_ms = now_ms() + survey_timeout_ms;
   round_->awaited.insert(node_->self);
   for (const auto& [member, link] : peers_.links)
-    if (link)
-      round_->awaited.insert(member);
-    else
-      round_->found.older.insert(id_of(member));
+    round_->awaited.insert(member);
   wire::SurveyRequest request;
   request.set_id(round_->id);
   peers_.broadcast(frame_kind::survey_request, request.SerializeAsString());

@@ -36,9 +36,8 @@ void epoch_voter::adopt(const decided_epoch& next) {
 }
 
 void epoch_voter::start_proposal(uint64_t now_ms) {
-  // Every simulated member reads batches.
   if (auto* add = std::get_if<core::add_member>(&changes_.front()))
-    add->checked = newest_->view.id();
+    add->is_batched = true;
   auto made = core::make_next(newest_->view.epoch(), changes_.front());
   if (!made.next) {
     changes_.pop_front();

@@ -33,8 +33,6 @@ simulated_member::simulated_member(network& net, epoch_catalog& catalog,
   // These make the rows as large as those of an idle node.
   own_.build = "0.3.0-1a2b3c4";
   own_.written = 1'000'000;
-  own_.token_format = core::newest_token_format;
-  own_.epoch_format = core::newest_epoch_format;
   own_.told = {true, 10, 0, 0, uint64_t{1} << 30, uint64_t{1} << 38, false};
   links_.grow(catalog.newest().view.members());
   follow_epoch();

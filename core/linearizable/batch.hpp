@@ -52,8 +52,7 @@ struct batch_item {
   uint16_t end_slot = 0;
 };
 
-/// The ends of a batch or response that travels through a third member. Needs
-/// `feature::relayed_batches`.
+/// The ends of a batch or response that travels through a third member.
 struct relay_path {
   member_index from = 0;
   member_index to = 0;
@@ -76,7 +75,7 @@ struct batch {
   bool may_be_stale = false;
   /// A slice of a long read, which runs after the other batches.
   bool is_bulk = false;
-  /// Of this copy of a batch of strong reads. Needs `feature::read_witnesses`.
+  /// Of this copy of a batch of strong reads.
   raft::witness witness{};
   std::optional<relay_path> relay{};
   /// The sender can read `batch_response::times`. Releases 0.4 and 0.5 ignore
@@ -119,8 +118,7 @@ struct batch_response {
 namespace notice {
 /// The leader runs a long operation.
 inline constexpr std::string_view busy = "b";
-/// A large entry follows, which may stall its replicas for `number.sequence`
-/// milliseconds.
+/// As `busy`. Only a node of release 0.6.0 sends it, while its disk is new.
 inline constexpr std::string_view large_entry = "l";
 /// The change feed has a new record, for which a client of the receiver waits.
 inline constexpr std::string_view feed = "f";
@@ -128,8 +126,8 @@ inline constexpr std::string_view feed = "f";
 inline constexpr std::string_view unlocked = "u";
 /// To the leader: the sender serves too many stale reads for a merge.
 inline constexpr std::string_view stale_load = "s";
-/// These two continue with a `rows_request` or a `rows_reply`. They need
-/// `feature::range_repair`. No logged epoch begins with these bytes.
+/// These two continue with a `rows_request` or a `rows_reply`. No
+/// logged epoch begins with these bytes.
 inline constexpr std::string_view rows_request = {"\x80\0R", 3};
 inline constexpr std::string_view rows_reply = {"\x80\0P", 3};
 } // namespace notice
@@ -148,8 +146,7 @@ struct frame_header {
   /// The frame concerns no other partitions.
   host_share sender;
   /// Each group with stale reads that the sender leads had a majority this long
-  /// before the frame was sent. 0 if the sender leads no such group, and
-  /// without `feature::majority_age`.
+  /// before the frame was sent. 0 if the sender leads no such group.
   uint32_t majority_age_ms = 0;
 };
 

@@ -31,12 +31,12 @@ void release_pins_and_parts(const execution_context& context, uint64_t now_ms,
 }
 
 /// What a retry gets in place of a reply that would double its log entry.
-operation_result without_reply(operation_result x, bool has_codes) {
+operation_result without_reply(operation_result x) {
   x.bytes.clear();
-  append_failed_call({errc::timed_out, true,
-                      "the operation was applied, but its reply was lost "
-                      "and too large to keep; read the keys"},
-                     has_codes, x.bytes);
+  append_failure({errc::timed_out, true,
+                  "the operation was applied, but its reply was lost "
+                  "and too large to keep; read the keys"},
+                 x.bytes);
   return x;
 }
 
@@ -115,8 +115,7 @@ bool executor::run_item(const batch& x, const batch_item& item,
            > context.limits.bytes_returned + options_.batch_bytes) {
     kept_results_ = results.substr(0, first);
     byte_writer kept{kept_results_};
-    write_result(kept,
-                 without_reply(std::move(result), context.has_failure_codes));
+    write_result(kept, without_reply(std::move(result)));
     return true;
   }
   if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)

@@ -11,8 +11,9 @@ struct released_sentence {
   std::string_view opening;
 };
 
-/// DO NOT CHANGE: leaders of release 0.4 send these, and have stored them for
-/// retries. Their other failures begin with ERR, and are all bad requests.
+/// DO NOT CHANGE: stored results have these, and a leader of release 0.6.0
+/// sends them while its disk is new. The other failures begin with ERR, and are
+/// all bad requests.
 constexpr released_sentence released_sentences[] = {
   {errc::disk_full, "MISCONF ",
    "the disk is full on too many of the partition"},
@@ -25,17 +26,6 @@ constexpr released_sentence released_sentences[] = {
    "the operation was applied, but its reply was lost"}};
 
 } // namespace
-
-void append_failed_call(const request_failure& x, bool has_codes,
-                        std::string& out) {
-  if (has_codes)
-    return append_failure(x, out);
-  std::string prefix = "ERR ";
-  for (const auto& sentence : released_sentences)
-    if (sentence.code == x.code)
-      prefix = sentence.prefix;
-  append_encoded(reply::error(prefix + x.payload()), out);
-}
 
 std::optional<request_failure> failure_of_call(const reply& x) {
   if (x.number != 0)

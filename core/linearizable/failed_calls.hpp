@@ -7,11 +7,6 @@
 
 namespace covey::core {
 
-/// Appends `x` as an encoded reply. Unless `has_codes`, that is the Redis error
-/// that release 0.4 expects.
-void append_failed_call(const request_failure& x, bool has_codes,
-                        std::string& out);
-
 /// The failure that the decoded error `x` stands for, in either form. Empty if
 /// a command or script has returned the error.
 std::optional<request_failure> failure_of_call(const reply& x);

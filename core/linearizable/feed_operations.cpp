@@ -39,8 +39,7 @@ feed_page run_feed_request(database& db, leader_rows& rows,
     page.position = x.snapshot != 0
                       ? position_of_pin(db, rows.pins(), x.snapshot, now_ms)
                       : state.last;
-    if (auto totals = rows.pins().use(x.snapshot, now_ms);
-        totals && context.has_checked_points)
+    if (auto totals = rows.pins().use(x.snapshot, now_ms))
       page.figures = {totals->keys, {}};
     page.is_at_end = page.position == state.last;
     page.first_key = context.split.keys.first;

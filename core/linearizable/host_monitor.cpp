@@ -4,7 +4,7 @@ namespace covey::core {
 
 namespace {
 
-/// Neither a stall nor a transfer excuses a longer silence.
+/// No transfer excuses a longer silence.
 constexpr uint64_t max_excused_ticks = 10'000 / raft::tick_ms;
 /// A longer round trip is a fault, which must not delay failovers any further.
 constexpr uint32_t max_round_trip_ms = 2000;
@@ -71,24 +71,15 @@ host_monitor::connected_peer(member_index self, uint64_t random) const {
   return std::nullopt;
 }
 
-void host_monitor::expect_stall(uint64_t ms) {
-  stalls_until_
-    = std::max(stalls_until_,
-               ticks_ + 1 + std::min(ms / raft::tick_ms, max_excused_ticks));
-}
-
 bool host_monitor::excuses(member_index peer, const contact& last) const {
   // While heartbeats arrive, the transfer is not what holds up a message.
   auto ticks = ticks_ - last.tick;
-  return ticks_ < stalls_until_
-         || (ticks > settings_.heartbeat_ticks && ticks <= max_excused_ticks
-             && is_transferring(peer));
+  return ticks > settings_.heartbeat_ticks && ticks <= max_excused_ticks
+         && is_transferring(peer);
 }
 
 bool host_monitor::excuses_silence(member_index peer,
                                    const partition_id& partition) const {
-  if (ticks_ < stalls_until_)
-    return true;
   const auto* last = is_transferring(peer) ? find(peer, partition) : nullptr;
   return last != nullptr && excuses(peer, *last);
 }

@@ -64,8 +64,6 @@ public:
   uint64_t own_ms() const {
     return clock_.now_ms().value_or(0);
   }
-  /// A large entry may stall this host and its peers for this long.
-  void expect_stall(uint64_t ms);
   /// `links` has the state of each member's link. Returns the hosts that have
   /// just fallen silent. `now_ms` is monotonic.
   std::vector<peer_host> tick(const std::vector<link_state>& links,
@@ -120,7 +118,6 @@ private:
   raft::options settings_;
   contact_clock clock_;
   uint64_t ticks_ = 0;
-  uint64_t stalls_until_ = 0;
   std::map<peer_host, contact> heard_;
   std::vector<link> links_;
   std::vector<std::pair<member_index, fitness>> unfit_;

@@ -6,9 +6,6 @@ feed_page run_mark_request(database& db, leader_rows& rows,
                            const mark_request& x) {
   const auto& context = db.context();
   db.notes().is_background = true;
-  if (!context.has_checked_points)
-    db.fail(operation_status::invalid,
-            "a standby stores its position only after 'covey upgrade finish'");
   // The keys that a split or merge is moving would be counted twice or never.
   if (context.is_changing_range())
     db.fail(operation_status::wrong_range, {});

@@ -114,7 +114,7 @@ void restore_part(database& db, const restore_request& x,
 void restore_patch(database& db, const restore_request& x,
                    const collection_patch& patch,
                    const std::optional<key_head>& old) {
-  if (!old || old->kind != patch.kind || !db.context().has_checked_points)
+  if (!old || old->kind != patch.kind)
     return db.fail(operation_status::invalid,
                    "the key is not the collection that the patch changes");
   auto head = *old;

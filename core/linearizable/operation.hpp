@@ -45,7 +45,7 @@ enum class command_mode : uint8_t {
 inline constexpr size_t min_shared_argument_bytes = 256;
 
 /// A call of a pipeline with this name has one argument: an encoded
-/// `command_list` in the mode `atomic`. Needs `feature::pipelined_blocks`.
+/// `command_list` in the mode `atomic`.
 inline constexpr std::string_view block_call = "|block";
 
 /// The `waiter` of a pipeline with the reads of several clients. If its first
@@ -66,7 +66,7 @@ struct command_list {
   /// command whose first argument stands for this command's empty one.
   std::vector<uint32_t> references{};
   /// Only in a `pipeline`: names that its commands use, and the texts that they
-  /// stand for. Needs `feature::named_scripts`.
+  /// stand for.
   std::vector<std::pair<std::string, std::string>> sources{};
 };
 
@@ -122,11 +122,10 @@ struct page_request {
   bool in_parts = false;
   /// Not 0: the page is the next part of `after_key`.
   uint64_t element_cursor = 0;
-  /// As in wire::ScanRequest. Since release 0.5.
+  /// As in wire::ScanRequest.
   std::optional<std::vector<std::string>> only_keys{};
   /// Encoded `element_changes`: the page is the next piece of a patch of
-  /// `after_key`. It needs `feature::checked_points`, and `only_keys` to be
-  /// set.
+  /// `after_key`. It needs `only_keys` to be set.
   std::optional<std::string> element_spans{};
 };
 
@@ -169,7 +168,6 @@ struct restore_request {
   bool is_part = false;
   /// The same for all parts of one value.
   std::string origin;
-  /// Since release 0.5.
   std::optional<standby_write> standby{};
 };
 

@@ -41,7 +41,7 @@ void join_lines(database& db, const command_list& x) {
     db.notes().awaited.add(key, waiter_of(x).member);
     lines.push_back(waiter_order::line_of(key, request.queue));
   }
-  if (request.queue.empty() || !db.context().may_defer)
+  if (request.queue.empty())
     return;
   db.notes().waiters.note_boot(waiter_of(x).member, db.context().sender_boot);
   db.notes().waiters.join(waiter_of(x), std::move(lines));
@@ -120,8 +120,7 @@ void operation_runner::defer_if_overtaking(database& db,
                                            const command_list& x) const {
   auto& notes = db.notes();
   for (auto [line, remaining] : notes.takes)
-    if (db.context().may_defer
-        && !notes.waiters.admits(waiter_of(x), line, remaining, now_ms()))
+    if (!notes.waiters.admits(waiter_of(x), line, remaining, now_ms()))
       db.fail(operation_status::deferred, {});
   notes.takes.clear();
 }
@@ -296,8 +295,7 @@ void operation_runner::run_pipeline(execution_context& context,
         && !is_planted(options_.planted,
                        raft::planted_bug::overtake_refused_command))
       break;
-    append_failed_call(failure_of(out.status, text), context.has_failure_codes,
-                       replies);
+    append_failure(failure_of(out.status, text), replies);
   }
   if (count < pipeline_.size())
     replies

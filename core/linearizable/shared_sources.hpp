@@ -8,7 +8,7 @@
 namespace covey::core {
 
 /// Replaces each long first argument that an earlier operation has with a
-/// reference. The leader must have `feature::shared_sources`.
+/// reference.
 void share_sources(std::vector<batch_item>& items);
 
 /// The operation as it was before `share_sources`: a view of the item or of

@@ -279,9 +279,7 @@ void add_string_commands(std::vector<value_command>& out) {
        on_rows::get_part),
      command_spec{"setrange", 4, flag::write, setrange}.with_part(
        on_rows::set_part),
-     {"object|encoding", 2, flag::hidden, encoding, any},
-     // Nodes of release 056316c forward this for RENAME.
-     {"del|same", 3, flag::write | flag::hidden, delifeq, any}});
+     {"object|encoding", 2, flag::hidden, encoding, any}});
 }
 
 } // namespace covey::core

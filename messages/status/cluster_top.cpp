@@ -73,10 +73,8 @@ wire::Top cluster_top(const cluster_survey& survey, const caller& by) {
   };
   for (const auto& m : survey.status.members()) {
     auto report = survey.reports.find(m.id());
-    if (report == survey.reports.end() && survey.older.count(m.id()) == 0)
+    if (report == survey.reports.end())
       result.add_silent_members(m.name());
-    else if (report == survey.reports.end() || !report->second.has_top())
-      result.add_older_members(m.name());
     else
       for_each_top_row(report->second.top(), add);
   }

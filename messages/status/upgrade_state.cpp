@@ -1,26 +1,15 @@
 #include "covey/messages/status/upgrade_state.hpp"
 
-#include "covey/core/cluster/ring/releases.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 
 namespace covey {
 
-wire::UpgradeStatus upgrade_of(const wire::StatusReply& status) {
-  if (status.has_upgrade())
-    return status.upgrade();
-  wire::UpgradeStatus result;
-  result.set_cluster_version(core::release_of(0));
-  std::string older;
-  for (const auto& m : status.members())
-    if (auto level
-        = core::level_of_release(m.build().substr(0, m.build().find('-')));
-        level && core::is_cluster_version(*level))
-      result.set_unfinished(true);
-    else
-      older += (older.empty() ? "" : ", ") + m.name();
-  result.set_obstacle("an older release still runs on "
-                      + (older.empty() ? status.node() : older)
-                      + " (upgrade every member)");
-  return result;
+bool is_too_old(const wire::StatusReply& status) {
+  // A new cluster names no version until its founders have met.
+  const auto& x = status.upgrade();
+  return !status.has_upgrade()
+         || (!x.cluster_version().empty()
+             && x.level() < core::oldest_cluster_version);
 }
 
 std::string upgrade_advice(const wire::UpgradeStatus& x, char quote) {

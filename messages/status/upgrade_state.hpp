@@ -8,9 +8,9 @@
 
 namespace covey {
 
-/// The reply's `upgrade`. For a node of a release before 0.6.0, which sends
-/// none, it is derived from the releases that the members run.
-wire::UpgradeStatus upgrade_of(const wire::StatusReply& status);
+/// Whether the node runs a release before 0.6.0, or 0.6.0 in a cluster whose
+/// upgrade to that release is not finished.
+bool is_too_old(const wire::StatusReply& status);
 
 /// What the operator should do about an unfinished upgrade. `quote` surrounds
 /// the command.

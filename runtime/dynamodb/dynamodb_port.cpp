@@ -3,7 +3,6 @@
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 #include "covey/actors/dynamodb/keyspace_store.hpp"
 #include "covey/actors/node/keyspace_meters.hpp"
-#include "covey/actors/node/member_features.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/dynamodb/api/cors.hpp"
 #include "covey/runtime/dynamodb/table_gate.hpp"
@@ -96,7 +95,6 @@ public:
                             std::string_view outcome, uint64_t started_us) {
           latencies.add(operation, outcome, node.wall_us() - started_us);
         };
-    check_releases();
     if (node.worker.index == 0)
       service_.start_polling();
   }
@@ -107,16 +105,11 @@ public:
   }
 
   void tick() {
-    check_releases();
     report_counters();
     quotas_.tick();
   }
 
 private:
-  void check_releases() {
-    store_.set_features(features_of_majority(node_));
-  }
-
   /// Adds the increments, so that the counters survive a restart of the actor.
   void report_counters() {
     auto& out = node_.worker.counters;

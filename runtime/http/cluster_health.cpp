@@ -35,7 +35,6 @@ struct member_facts {
   const wire::MemberStatus& row;
   /// From its report; empty if it has sent none.
   const wire::StatusReply& own;
-  bool is_older;
   uint64_t now_s;
 
   bool is_down() const {
@@ -76,7 +75,7 @@ constexpr member_rule member_rules[] = {
    "load and its log.",
    "troubleshoot.md",
    [](const member_facts& m) {
-     return !m.is_down() && !m.has_reported() && !m.is_older;
+     return !m.is_down() && !m.has_reported();
    }},
   {severity::critical, "Storage errors",
    "Do not stop other nodes. The node's log names the error, and what keeps "
@@ -191,13 +190,6 @@ constexpr member_rule member_rules[] = {
    "troubleshoot.md",
    [](const member_facts& m) {
      return m["supervisor.restarts"] > 0;
-   }},
-  {severity::notice, "Running an older release",
-   "Finish the upgrade. Until then, the console lacks the partitions, hot "
-   "keys, slow commands and events of these members.",
-   "upgrading.md",
-   [](const member_facts& m) {
-     return m.is_older;
    }},
 };
 
@@ -348,7 +340,6 @@ void find_in_members(const cluster_survey& survey, cluster_health& out) {
     std::vector<std::string> names;
     for (const auto& m : survey.status.members())
       if (rule.applies({m, reported_status(survey, m),
-                        survey.older.count(m.id()) != 0,
                         survey.status.clock_us() / 1'000'000}))
         names.push_back(m.name());
     if (!names.empty())

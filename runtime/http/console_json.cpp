@@ -31,7 +31,7 @@ json members_json(const cluster_survey& survey) {
                      {"p99_us", m.p99_us()},
                      {"disk_used", m.disk_used()},
                      {"disk_free", m.disk_free()}};
-    row["report"] = survey.older.count(m.id()) != 0 ? "older" : "none";
+    row["report"] = "none";
     if (auto i = survey.reports.find(m.id()); i != survey.reports.end()) {
       const auto& own = i->second.status();
       row["report"] = "received";

@@ -14,8 +14,7 @@ nlohmann::json top_json(const cluster_survey& survey, const caller& by) {
   auto top = cluster_top(survey, by);
   auto all = read_top(top);
   nlohmann::json result{{"window_s", top.window_s()},
-                        {"redacted", top.redacted()},
-                        {"older_members", top.older_members()}};
+                        {"redacted", top.redacted()}};
   for (size_t i = 0; i < core::top_group_names.size(); ++i) {
     auto group = static_cast<core::top_group>(i);
     auto rows = nlohmann::json::array();

@@ -49,9 +49,6 @@ public:
   void count_shared_writes(size_t count) override {
     node_->worker.counters.puts += count;
   }
-  bool may_use(core::feature x) const override {
-    return core::has_feature(node_->cluster.version.current, x);
-  }
   void count_lost_changes() override {
     ++node_->worker.counters.bus_messages_dropped;
   }

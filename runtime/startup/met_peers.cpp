@@ -12,14 +12,8 @@ namespace covey::runtime {
 
 namespace {
 
-constexpr const char* format_row = "token-format";
-
 std::string written_row(const core::uuid& peer) {
   return "written/" + core::to_string(peer);
-}
-
-std::string epoch_format_row(const core::uuid& peer) {
-  return "reads-epochs/" + core::to_string(peer);
 }
 
 /// Of a row that has exactly `count`.
@@ -51,7 +45,7 @@ kept_rows row_of(const std::string& name,
 void forget_former_members(storage::session& session,
                            const core::cluster_view& view) {
   std::set<std::string> rows;
-  for (const char* kind : {"met/", "written/", "reads-epochs/"}) {
+  for (const char* kind : {"met/", "written/"}) {
     auto prefix = storage::kept_row(kind);
     session.scan(storage::system_table, prefix, storage::end_of_prefix(prefix),
                  [&rows](std::string_view key, std::string_view) {
@@ -60,8 +54,7 @@ void forget_former_members(storage::session& session,
                  });
   }
   for (const auto& m : view.epoch().members)
-    for (const auto& name :
-         {storage::met_name(m.id), written_row(m.id), epoch_format_row(m.id)})
+    for (const auto& name : {storage::met_name(m.id), written_row(m.id)})
       rows.erase(storage::kept_row(name));
   if (rows.empty() || session.begin() != storage::status::ok)
     return;
@@ -80,9 +73,6 @@ void load_met_peers(storage::engine& engine, const node_context& node) {
     const auto& id = view->at(m).id;
     if (auto run = read_integers(*session, storage::met_name(id), 1))
       node.cluster.peers[m].run = run->front();
-    if (auto format = read_integers(*session, epoch_format_row(id), 1))
-      node.cluster.peers[m].epoch_format
-        = static_cast<uint32_t>(format->front());
     if (auto written = read_integers(*session, written_row(id), 2)) {
       node.cluster.peers[m].written_run = written->front();
       node.cluster.peers[m].written = written->back();
@@ -96,20 +86,6 @@ kept_rows met_run(const core::uuid& peer, uint64_t run) {
 
 kept_rows met_written(const core::uuid& peer, uint64_t run, uint64_t written) {
   return row_of(written_row(peer), {run, written});
-}
-
-kept_rows met_epoch_format(const core::uuid& peer, uint32_t format) {
-  return row_of(epoch_format_row(peer), {format});
-}
-
-void load_token_format(storage::engine& engine, const node_context& node) {
-  auto session = engine.open_session();
-  if (auto format = read_integers(*session, format_row, 1))
-    node.cluster.token_format = static_cast<uint32_t>(format->front());
-}
-
-kept_rows kept_token_format(uint32_t format) {
-  return row_of(format_row, {format});
 }
 
 } // namespace covey::runtime

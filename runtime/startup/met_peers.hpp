@@ -16,10 +16,5 @@ void load_met_peers(storage::engine& engine, const node_context& node);
 kept_rows met_run(const core::uuid& peer, uint64_t run);
 /// The row that keeps the most that it had written, as it said in that run.
 kept_rows met_written(const core::uuid& peer, uint64_t run, uint64_t written);
-kept_rows met_epoch_format(const core::uuid& peer, uint32_t format);
-
-/// Fills in which contexts all members read, as far as was kept.
-void load_token_format(storage::engine& engine, const node_context& node);
-kept_rows kept_token_format(uint32_t format);
 
 } // namespace covey::runtime

@@ -92,9 +92,7 @@ void note_epoch_at_stop(storage::engine& engine, const node_config& config,
         const auto& member = x.members[x.find_member(me).value()];
         return std::pair{member.host, member.port};
       };
-  if (!stored
-      || (core::format_of(*stored) >= core::format_of(noted)
-          && address_in(*stored) == address_in(noted)))
+  if (!stored || address_in(*stored) == address_in(noted))
     return;
   engine.sync();
   note_epoch(config, seed_hash, *stored);

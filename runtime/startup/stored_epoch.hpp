@@ -28,9 +28,8 @@ core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,
 void note_epoch(const node_config& config, uint64_t seed_hash,
                 const core::epoch& epoch);
 
-/// For a node that stops. If the stored epoch has an older format than `noted`,
-/// notes it instead, so that an older release can read the member file. Does
-/// the same if the node has moved, so that the next start knows its address.
+/// For a node that stops. If the node has moved since `noted`, notes the stored
+/// epoch instead, so that the next start knows its address.
 void note_epoch_at_stop(storage::engine& engine, const node_config& config,
                         uint64_t seed_hash, const core::epoch& noted);
 

@@ -1,5 +1,6 @@
 #include "covey/runtime/startup/stored_version.hpp"
 
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/runtime/startup/store_check.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
@@ -25,10 +26,6 @@ std::string new_marker_in(const std::string& directory) {
 
 /// What that file holds while a start changes the boot generation.
 constexpr std::string_view starting_mark = "starting";
-
-/// The version of a finished upgrade to release 0.6.0.
-constexpr uint32_t oldest_version
-  = core::format_of(core::feature::cluster_version);
 
 enum class directory_age : uint8_t { has_version, is_new, is_too_old };
 
@@ -61,9 +58,7 @@ directory_age age_of(const std::string& directory, uint32_t stored) {
 storage::failure too_old(const std::string& directory) {
   return "data directory " + directory
          + " has data from before cluster version 0.6.0, and is unchanged: "
-           "either run coveyd 0.6.0 on all nodes and finish that upgrade with "
-           "'covey upgrade finish', or stop all nodes and start each once with "
-           "--migrate, which cannot be undone";
+         + std::string{core::too_old_advice};
 }
 
 storage::failure write_version(const node_config& config, uint64_t seed_hash,
@@ -86,15 +81,10 @@ storage::failure write_version(const node_config& config, uint64_t seed_hash,
 /// Either MEMBER has a version or NEW is valid at all times, so that the next
 /// start does not take the directory for one of an old release.
 storage::failure store_version(const node_config& config, uint64_t seed_hash,
-                               uint32_t version, uint64_t run) {
-  auto marker = new_marker_in(config.node.data_directory);
-  storage::failure error;
-  if (version == 0)
-    storage::replace_file(marker, std::to_string(run), error);
-  if (error.empty())
-    error = write_version(config, seed_hash, version);
-  if (version == 0 || !error.empty())
+                               uint32_t version) {
+  if (auto error = write_version(config, seed_hash, version); !error.empty())
     return error;
+  auto marker = new_marker_in(config.node.data_directory);
   if (::unlink(marker.c_str()) == 0)
     storage::sync_directory_of(marker);
   else if (auto code = errno; code != ENOENT)
@@ -131,7 +121,7 @@ storage::failure migrate_version(const node_config& config) {
   if (error.empty())
     error = write_version(
       config, config.seed_hash.value_or(core::epoch_hash(config.epoch)),
-      oldest_version);
+      core::oldest_cluster_version);
   if (error.empty())
     spdlog::info("node: --migrate has raised the cluster version to 0.6.0");
   return error;
@@ -166,7 +156,7 @@ std::optional<stored_version> load_version(const node_config& config,
     result.is_new = true;
     error = keep_new(directory);
   } else if (age == directory_age::is_too_old) {
-    result.current = oldest_version;
+    result.current = core::oldest_cluster_version;
     error = config.migrate ? migrate_version(config) : too_old(directory);
   }
   return error.empty() ? std::optional{result} : std::nullopt;
@@ -189,14 +179,13 @@ void attach_version(node_context& node, const node_config& config,
     = std::max(stored.current, node.newest_view()->epoch().version);
   if (stored.is_new && shared.current == 0)
     shared.offer = core::newest_epoch_format;
-  node.hooks.store_version
-    = [&config, seed_hash = node.seed_hash, run = node.run](uint32_t x) {
-        auto error = store_version(config, seed_hash, x, run);
-        if (!error.empty())
-          spdlog::warn("node: cannot record the cluster version yet: {}",
-                       error.text);
-        return error.empty();
-      };
+  node.hooks.store_version = [&config, seed_hash = node.seed_hash](uint32_t x) {
+    auto error = store_version(config, seed_hash, x);
+    if (!error.empty())
+      spdlog::warn("node: cannot record the cluster version yet: {}",
+                   error.text);
+    return error.empty();
+  };
 }
 
 } // namespace covey::runtime

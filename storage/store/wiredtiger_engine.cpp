@@ -198,13 +198,6 @@ public:
     return {};
   }
 
-  void report_unrepairable_damage() override {
-    if (options_.failures)
-      options_.failures->note(WT_ERROR,
-                              "a damaged block cannot be repaired by itself "
-                              "until the upgrade is finished");
-  }
-
   erasure_control* erasure() override {
     return upkeep_.get();
   }

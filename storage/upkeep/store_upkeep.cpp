@@ -109,7 +109,7 @@ void store_upkeep::publish_record() {
   auto fields = [](const upkeep_record& x) {
     return std::tie(x.scrubbed_s, x.next_segment, x.erased_s);
   };
-  if (!may_record_ || context_.connection.disk_full
+  if (context_.connection.disk_full
       || (saved_ && fields(*saved_) == fields(record_)))
     return;
   record_.save(context_.options.directory);

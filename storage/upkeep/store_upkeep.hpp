@@ -19,9 +19,6 @@ public:
 
   void begin(bool is_prepared, uint64_t preparation_s) override;
   erasure_progress progress() const override;
-  void allow_record() override {
-    may_record_ = true;
-  }
   void allow_removal_of_copies(bool is_allowed) override {
     may_remove_copies_ = is_allowed;
   }
@@ -38,7 +35,6 @@ private:
   upkeep_context context_;
   /// Spreads the erasures of different nodes.
   uint64_t salt_;
-  std::atomic<bool> may_record_{false};
   std::atomic<bool> may_remove_copies_{false};
 
   // Only for the thread.

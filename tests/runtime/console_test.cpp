@@ -90,16 +90,6 @@ CAF_TEST(the warning about free disk ends with the next report of the member) {
   CAF_CHECK_EQUAL(problems(), "");
 }
 
-CAF_TEST(a partition that an older release leads does not lack a leader) {
-  add_partition_led_by("n2");
-  survey.reports.erase("n2");
-  survey.older.insert("n2");
-  auto row = health_of_cluster(survey).partitions.at("jobs").at(0);
-  CAF_CHECK_EQUAL(row.state, "unknown");
-  CAF_CHECK_EQUAL(row.leader, "n2");
-  CAF_CHECK_EQUAL(problems(), "Running an older release: n2");
-}
-
 CAF_TEST(a follower is not believed once its leader is disconnected) {
   add_partition_led_by("n2");
   survey.reports.erase("n2");
@@ -192,7 +182,6 @@ CAF_TEST(top adds up the members and names those that are missing) {
     = cluster_top(survey, {{}, {}, {}, core::permissions::unrestricted()});
   CAF_REQUIRE_EQUAL(top.rows_size(), 1);
   CAF_CHECK_EQUAL(top.rows(0).requests(), 10.0);
-  CAF_CHECK_EQUAL(top.older_members().at(0), "n3");
   CAF_CHECK_EQUAL(top.silent_members().at(0), "n4");
 }
 

@@ -204,7 +204,7 @@ CAF_TEST(every port gives each code its reply and its outcome) {
 
     // A leader reports the failure of one call of a pipeline in its reply.
     std::string call;
-    core::append_failed_call(response.failure(), true, call);
+    core::append_failure(response.failure(), call);
     CAF_CHECK_EQUAL(host.run(*memcached_port, set, leader_response(call)),
                     row.memcached + "\r\n");
     CAF_CHECK(host.has_counted(row.outcome));
@@ -240,18 +240,15 @@ CAF_TEST(the sentences of an older leader keep their meaning) {
     CAF_CHECK_EQUAL(failure.maybe_written, code == errc::timed_out);
     CAF_CHECK_EQUAL(redis_port.host.translate_error(released).text, text);
 
-    std::string for_older_gateway;
-    core::append_failed_call(failure, false, for_older_gateway);
-    CAF_CHECK_EQUAL(for_older_gateway, core::encode(released));
     std::string with_code;
-    core::append_failed_call(failure, true, with_code);
+    core::append_failure(failure, with_code);
     CAF_CHECK_EQUAL(
       redis_port.host.translate_error(core::decode_reply(with_code).value())
         .text,
       text);
 
     auto reply
-      = host.run(*memcached_port, set, leader_response(for_older_gateway));
+      = host.run(*memcached_port, set, leader_response(core::encode(released)));
     CAF_CHECK_EQUAL(reply.find(text), std::string::npos);
     CAF_CHECK(host.has_counted(outcome_of(code)));
   }

@@ -192,18 +192,16 @@ CAF_TEST(an erasure clears every kind of file while the tables are written) {
             == rows(entries.begin(), entries.end()));
 }
 
-CAF_TEST(the times of the upkeep survive a restart once they may be stored) {
+CAF_TEST(the times of the upkeep survive a restart) {
   options.erase_interval_s = 1000;
   open();
   erase();
-  CAF_CHECK(files("UPKEEP").empty());
   close();
   auto then_s = upkeep_now_s() - 900;
   upkeep_record{then_s, 0, then_s}.save(options.directory);
   open();
   CAF_CHECK(store->erasure()->progress().is_due);
   CAF_CHECK_GREATER_OR_EQUAL(figure("scrub_age_s"), 900U);
-  store->erasure()->allow_record();
   erase();
   CAF_CHECK(!store->erasure()->progress().is_due);
   open();

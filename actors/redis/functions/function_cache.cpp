@@ -36,8 +36,6 @@ void call_function_store(redis_host& host, uint32_t keyspace,
 std::vector<uint32_t> function_keyspaces(const redis_host& host,
                                          const redis_client& client) {
   std::vector<uint32_t> result;
-  if (!host.may_use(core::feature::functions))
-    return result;
   auto selected = scope_of(host, client).keyspace;
   auto first = host.keyspace_id_of(0);
   if (has_leaders(host, selected))

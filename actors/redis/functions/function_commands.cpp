@@ -48,8 +48,6 @@ using change_ptr = std::shared_ptr<catalog_change>;
 /// Passes a new copy of the catalog to `use`, or an error to `done`.
 void read_catalog(redis_host& host, uint32_t keyspace, const reply_to& done,
                   std::function<void(const function_cache::copy&)> use) {
-  if (!host.may_use(core::feature::functions))
-    return use({});
   auto finish = [&host, keyspace, done, use = std::move(use)] {
     const auto& copy = host.scripts().functions.copy_of(keyspace);
     if (copy.error.is_error())
@@ -108,9 +106,6 @@ void apply_change(const change_ptr& x) {
         return x->done(std::move(error));
       if (next.has_same_libraries(old.catalog))
         return x->done(x->result);
-      if (!x->host.may_use(core::feature::functions))
-        return x->done(reply::error(
-          "ERR functions can be loaded only after 'covey upgrade finish'"));
       if (!reserve_copy(x, next))
         return;
       next.version = x->host.random() | 1;

@@ -24,25 +24,6 @@ bool lowers_limit(uint64_t from, uint64_t to) {
   return to != 0 && (from == 0 || to < from);
 }
 
-uint32_t limit_of_table(const table_limits& all, const std::string& table) {
-  auto i = all.find(all.count(table) != 0 ? table : "*");
-  return i != all.end() ? i->second : 0;
-}
-
-/// The lowest of the tables' quotas that are new or lower, or 0.
-uint32_t lowered_table_quota(const keyspace& from, const keyspace& to) {
-  auto x = parse_table_limits(from.table_max_mb).value_or(table_limits{});
-  auto y = parse_table_limits(to.table_max_mb).value_or(table_limits{});
-  uint32_t result = 0;
-  for (const auto* limits : {&x, &y})
-    for (const auto& entry : *limits)
-      if (auto mb = limit_of_table(y, entry.first);
-          lowers_limit(limit_of_table(x, entry.first), mb)
-          && lowers_limit(result, mb))
-        result = mb;
-  return result;
-}
-
 bool drops_replicas(const epoch& x, const keyspace& from, const keyspace& to) {
   return to.replication.replicas() < from.replication.replicas()
          || std::any_of(x.members.begin(), x.members.end(), [&](const auto& m) {
@@ -61,8 +42,6 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
     return add(risk_condition::always, " is removed, which deletes data");
   auto quota = std::to_string(to.quota.max_mb) + " MB";
   auto has_less_room = lowers_limit(from.quota.max_mb, to.quota.max_mb);
-  // Only a node of 0.5.0 trims streams to stay within a quota.
-  auto may_trim = !has_feature(x.version, feature::cluster_version);
   if (shortens_feed(from.feed, to.feed))
     add(risk_condition::always,
         " has a shorter change feed or none, which deletes data");
@@ -75,17 +54,9 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
     add(from.evicts() ? risk_condition::has_keys
                       : risk_condition::is_near_quota,
         " evicts keys to stay within " + quota + ", which deletes data");
-  else if (may_trim && to.layout.is_ordered && has_less_room)
-    add(risk_condition::is_near_quota,
-        " trims its streams to stay within " + quota + ", which deletes data");
   if (from.standby == 0 && to.standby != 0)
     add(risk_condition::has_keys, " becomes a standby, which refuses clients "
                                   "and lets a restore replace its data");
-  if (auto mb = lowered_table_quota(from, to); may_trim && mb != 0) {
-    add(risk_condition::is_near_quota,
-        " trims the streams of tables to a lower quota, which deletes data");
-    out.back().quota_mb = mb;
-  }
   if (lowers_limit(from.default_ttl_s, to.default_ttl_s))
     add(risk_condition::has_keys, " lets new values expire after "
                                     + std::to_string(to.default_ttl_s)

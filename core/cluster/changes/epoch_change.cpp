@@ -38,13 +38,12 @@ public:
 
   std::string operator()(const add_member& x) {
     joiner_format = x.format;
-    checked = x.checked;
     auto error = admit(x.who, x.place);
     if (!error.empty())
       return error;
-    if (!x.checked)
+    if (!x.is_batched)
       next.changes.push_back({change_kind::join, x.who.id, {}, 0, next.id});
-    return x.checked && !can_join({x.who.id}) ? too_many_replicas_move : "";
+    return x.is_batched && !can_join({x.who.id}) ? too_many_replicas_move : "";
   }
 
   std::string operator()(const leave_member& x) {
@@ -77,7 +76,6 @@ public:
   }
 
   std::string operator()(const change_members& x) {
-    checked = x.checked;
     for (const auto& id : x.ids) {
       auto error
         = x.what == change_members::verb::leave    ? (*this)(leave_member{id})
@@ -90,7 +88,6 @@ public:
   }
 
   std::string operator()(const hold_joins& x) {
-    checked = x.checked;
     if (std::exchange(next.holds_joins, x.holds) != x.holds)
       return {};
     return x.holds ? "joins are already held"
@@ -295,9 +292,7 @@ public:
   std::string operator()(const access_change& x) {
     auto before = next.access;
     auto error = apply_change(next.access, x);
-    if (has_feature(next.version, feature::retired_secrets))
-      retire_secrets(before, next.access,
-                     x.what != access_change::verb::replace);
+    retire_secrets(before, next.access, x.what != access_change::verb::replace);
     return error;
   }
 
@@ -336,8 +331,6 @@ public:
   epoch next;
   /// The newest format that an admitted member reads.
   uint32_t joiner_format = newest_epoch_format;
-  /// The epoch whose members are known to read batches.
-  std::optional<epoch_id> checked;
 
 private:
   std::vector<member_change> joins_of(const std::vector<uuid>& ids) const {
@@ -465,58 +458,10 @@ private:
   size_t was_lost_;
 };
 
-/// Empty if every member can read the new epoch. Requests are checked when they
-/// arrive, but another epoch may be committed before theirs.
-std::string why_unreadable(const epoch& from, const changer& made) {
-  auto format = format_of(made.next);
-  // Versions that report no format can read all formats before this one.
-  if (has_feature(format, feature::replication_changes)
-      && made.joiner_format < format)
-    return "the joining node runs an older version, which cannot read the "
-           "cluster's configuration until pending changes have finished and "
-           "joins are not held";
-  if (made.checked && *made.checked != from.id && uses_batches(made.next)
-      && !has_feature(format_of(from), feature::batches))
-    return "another cluster change was committed first; try again";
-  return {};
-}
-
-/// Empty if the change suits the cluster version.
-std::string why_version_forbids(const epoch& from, const changer& made) {
-  const auto& next = made.next;
-  if (made.joiner_format < next.version)
-    return "the joining node runs an older version than the cluster version "
-           + release_of(next.version) + "; upgrade the node first";
-  auto used = feature{format_of(next)};
-  // The founders' settings can put such a feature into the first epoch, which
-  // has no version.
-  if (needs_cluster_version(used)
-      && !has_feature(std::max(next.version, format_of(from)), used))
-    return unfinished_upgrade_error(used);
-  return {};
-}
-
-/// Returns what is wrong, or nothing.
-std::string update_places(const epoch& from, const epoch_change& change,
-                          bool allows_places, changer& made) {
-  drop_unused_places(from, made.next);
-  const auto* balancing = std::get_if<set_balancing>(&change);
-  if (balancing != nullptr && balancing->what == set_balancing::mode::end)
-    return {};
-  if ((allows_places || uses_places(from))
-      && has_feature(made.joiner_format, feature::partition_places))
-    turn_places_on(from, made.next);
-  else if (balancing != nullptr
-           || std::holds_alternative<move_partitions>(change))
-    return "balancing is off; upgrade and start all members, and run 'covey "
-           "balance resume' if it was ended";
-  return {};
-}
-
 changed_epoch refused_change(const epoch& from, const epoch_change& change,
                              std::string error) {
   const auto* alter = std::get_if<alter_keyspace>(&change);
-  return {std::nullopt, std::move(error), false,
+  return {std::nullopt, std::move(error),
           alter != nullptr && changes_nothing(from, *alter)};
 }
 
@@ -529,21 +474,18 @@ changed_epoch draft_next(const epoch& from, const epoch_change& change) {
   return {std::move(with.next), {}};
 }
 
-changed_epoch make_next(const epoch& from, const epoch_change& change,
-                        bool allows_places) {
+changed_epoch make_next(const epoch& from, const epoch_change& change) {
   changer with{from};
   if (auto error = with.run(change); !error.empty())
     return refused_change(from, change, std::move(error));
-  if (auto error = update_places(from, change, allows_places, with);
-      !error.empty())
-    return refused_change(from, change, std::move(error));
-  if (auto error = why_version_forbids(from, with); !error.empty())
-    return {std::nullopt, std::move(error)};
+  drop_unused_places(from, with.next);
+  turn_places_on(from, with.next);
+  if (auto needed = std::max(with.next.version, oldest_cluster_version);
+      with.joiner_format < needed)
+    return {std::nullopt,
+            "the joining node runs an older version than the cluster version "
+              + release_of(needed) + "; upgrade the node first"};
   changed_epoch result;
-  result.error = why_unreadable(from, with);
-  result.is_temporary = !result.error.empty();
-  if (result.is_temporary)
-    return result;
   auto problems = validate(with.next);
   auto check_homes = [&](const epoch& step) {
     auto forced = std::holds_alternative<force_generation>(change);

@@ -104,9 +104,9 @@ struct add_member {
   std::optional<vacancy> place{};
   /// The newest epoch format that it reads.
   uint32_t format = newest_epoch_format;
-  /// An epoch whose members all read batches. If given, the member waits for
-  /// `start_joins`; otherwise its join is a change of its own.
-  std::optional<epoch_id> checked{};
+  /// The member waits for `start_joins`. Otherwise its join is a change of its
+  /// own.
+  bool is_batched = false;
 };
 
 /// It hands over its slots, then goes.
@@ -171,15 +171,11 @@ struct change_members {
   enum class verb : uint8_t { leave, remove, cancel };
   verb what = verb::leave;
   std::vector<uuid> ids;
-  /// An epoch whose members all read batches.
-  epoch_id checked;
 };
 
 /// Keeps waiting members from joining, or ends that.
 struct hold_joins {
   bool holds = true;
-  /// An epoch whose members all read batches.
-  epoch_id checked;
 };
 
 /// Those of `ids` that are waiting join as one batch. If the preference list of
@@ -204,7 +200,7 @@ struct accept_loss {
 };
 
 /// `who` adds and retires nodes from now on, and `before` does not any more.
-/// Nobody: older versions can read the epoch again.
+/// Nobody: the cluster has no autoscaler.
 struct name_scaler {
   uuid who;
   uuid before;
@@ -254,15 +250,7 @@ struct move_partitions {
 };
 
 struct set_balancing {
-  enum class mode : uint8_t {
-    pause,
-    resume,
-    /// Removes the places and the keyspace options that release 0.4 cannot
-    /// read.
-    end,
-  };
-
-  mode what = mode::pause;
+  bool pauses = true;
 };
 
 /// Gives the cache slots of some members to the others, or back.
@@ -310,18 +298,13 @@ using epoch_change = std::variant<
 struct changed_epoch {
   std::optional<epoch> next;
   std::string error;
-  /// The same request may succeed later.
-  bool is_temporary = false;
   /// The only error is that a keyspace has these settings already.
   bool is_unchanged = false;
 };
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
-/// be once its changes are finished, and it continues `from`. With
-/// `allows_places`, the caller knows that every member has
-/// `feature::partition_places`, and the epoch turns the places on.
-changed_epoch make_next(const epoch& from, const epoch_change& change,
-                        bool allows_places = false);
+/// be once its changes are finished, and it continues `from`.
+changed_epoch make_next(const epoch& from, const epoch_change& change);
 
 /// As `make_next`, but cheap: it neither validates the epoch nor places data.
 changed_epoch draft_next(const epoch& from, const epoch_change& change);

@@ -100,7 +100,7 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.removed = remove;
   if (remove) {
     k.feed = {};
-    // A removed keyspace must not keep older releases from reading the epoch.
+    // A later keyspace of this name begins with the defaults.
     for (const auto& option : keyspace_options())
       if (option.tag != 0 || option.rules.is_quota)
         option.store(k, option.initial);
@@ -147,8 +147,6 @@ std::string change(epoch& next, const suspend_cache_owners& x) {
 }
 
 void count_cache_placement(const epoch& from, epoch& next) {
-  if (!has_feature(format_of(from), feature::caches))
-    return;
   auto has_owners = std::any_of(
     next.keyspaces.begin(), next.keyspaces.end(), [](const keyspace& k) {
       return k.is_cache() && !k.removed && !k.is_client_sharded();

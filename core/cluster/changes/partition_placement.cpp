@@ -146,7 +146,7 @@ partition_members partition_placement::members_at(const placed_keyspace& ks,
       result.learners.push_back(after[i]);
   if (result.voters.empty())
     result.voters.swap(result.learners);
-  // A leader of release 0.4 would hand back to the first replica of the slot.
+  // The placement of a keyspace whose places are off must not change.
   if (view_.spans_data_centres() && (ks.places.is_on() || !ks.leaders.empty()))
     rank_voters(view_, ks, result);
   return result;

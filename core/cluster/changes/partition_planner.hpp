@@ -106,8 +106,7 @@ struct balance_plan {
 /// Pure. In this order, it cancels moves that cannot end, relieves busy
 /// workers, evens out the numbers of leaders, and relieves full disks. A leader
 /// moves to another voter if that helps, and else with one replica.
-/// Members that are not up or not fit get nothing. Every member must run
-/// release 0.5 or later.
+/// Members that are not up or not fit get nothing.
 balance_plan plan_balance(const cluster_view& view, const balance_input& in);
 
 /// The moves that even out the leaders of the cluster with the partitions of a

@@ -119,23 +119,8 @@ std::string change(epoch& next, const move_partitions& x) {
 }
 
 std::string change(epoch& next, const set_balancing& x) {
-  next.pauses_balancing = x.what == set_balancing::mode::pause;
-  if (x.what != set_balancing::mode::end)
-    return {};
-  for (auto& ks : next.keyspaces) {
-    ks.places = {};
-    ks.leaders.clear();
-    ks.stale_reads_ms = 0;
-  }
+  next.pauses_balancing = x.pauses;
   return {};
-}
-
-bool uses_places(const epoch& x) {
-  return x.pauses_balancing
-         || std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
-                        [](const keyspace& ks) {
-                          return ks.places.is_on();
-                        });
 }
 
 void turn_places_on(const epoch& from, epoch& next) {

@@ -11,12 +11,7 @@ namespace covey::core {
 std::string change(epoch& next, const move_partitions& x);
 std::string change(epoch& next, const set_balancing& x);
 
-/// Whether the epoch has places or paused balancing, so that all its members
-/// run release 0.5 or later.
-bool uses_places(const epoch& x);
-
-/// Turns places on, and gives the keyspaces that are new their defaults. Every
-/// member must run release 0.5 or later.
+/// Turns places on, and gives the keyspaces that are new their defaults.
 void turn_places_on(const epoch& from, epoch& next);
 
 /// Drops the places of partitions that no longer exist.

@@ -354,11 +354,6 @@ bool is_future_label(const keyspace& ks, uint32_t label) {
                   == skipped.end());
 }
 
-bool may_reuse_labels(const keyspace& ks) {
-  return ks.layout.is_ordered
-         && ks.layout.targets_founded + label_reuse_distance >= slot_count;
-}
-
 std::string split_difference(const keyspace& from, const keyspace& to) {
   const auto& before = from.layout.pending;
   const auto& now = to.layout.pending;

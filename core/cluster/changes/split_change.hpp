@@ -41,9 +41,6 @@ split_decision automatic_split(const epoch& now, const keyspace& ks,
 std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
                                            uint32_t partition);
 
-/// Whether the next split or merge might lead to `reuses_labels`.
-bool may_reuse_labels(const keyspace& ks);
-
 /// Whether a later epoch may give this label of an ordered keyspace to a new
 /// partition. A label that a merge has freed recently is not such a label.
 bool is_future_label(const keyspace& ks, uint32_t label);

@@ -32,17 +32,14 @@ uint32_t lowest_offer(const epoch& x, const member_versions& members) {
 
 std::optional<uint32_t> initial_version(const epoch& x,
                                         const member_versions& members) {
-  auto lowest = lowest_offer(x, members);
-  if (!is_cluster_version(lowest))
-    return 0;
   auto has_met_all = true;
   for (size_t m = 0; m < members.size(); ++m) {
     // An upgrade that replaces every machine leaves only new data directories.
     if (x.members[m].state == member_state::removed)
-      return 0;
+      return oldest_cluster_version;
     has_met_all = has_met_all && members[m].newest != 0;
   }
-  return has_met_all ? std::optional{lowest} : std::nullopt;
+  return has_met_all ? std::optional{lowest_offer(x, members)} : std::nullopt;
 }
 
 uint32_t newest_installed(const epoch& x, const member_versions& members) {

@@ -17,11 +17,10 @@ struct member_version {
   /// same program.
   bool is_connected = false;
   /// The newest feature level of its program. It is 0 if there has been no
-  /// handshake, and 1 for the releases before 0.6.0, which report no level.
+  /// handshake.
   uint32_t newest = 0;
   /// Its cluster version, or the version that it offers while its data
-  /// directory is new. It is 0 for a member of a cluster that an earlier
-  /// release founded.
+  /// directory is new.
   uint32_t offered = 0;
 };
 
@@ -32,8 +31,7 @@ using member_versions = std::vector<member_version>;
 uint32_t lowest_offer(const epoch& x, const member_versions& members);
 
 /// The version of a node on a new data directory, if `x` has none. The result
-/// is 0 if the cluster may have had a member of a release before 0.6.0, and
-/// nothing while that depends on a member that this node has not met.
+/// is nothing while it depends on a member that this node has not met.
 std::optional<uint32_t> initial_version(const epoch& x,
                                         const member_versions& members);
 

@@ -97,9 +97,9 @@ struct member_row {
   /// Commits of all its shards that are on its disk. It never falls, so that
   /// who knows a higher one than the member does sees an old copy of its disk.
   uint64_t written = 0;
-  /// Newest format of contexts that it reads. Nodes of commit 6568954 say 0.
+  /// The newest formats of contexts and of epochs that the member reads. Only
+  /// nodes of release 0.6.0 use them.
   uint32_t token_format = 0;
-  /// Newest epochs that it reads; older versions say 0.
   uint32_t epoch_format = 0;
   /// It refuses writes for want of room.
   bool disk_full = false;

@@ -26,8 +26,6 @@ struct member_liveness {
   /// It is being given what it missed: reads prefer other homes.
   bool catching_up = false;
   /// As member_row.
-  uint32_t token_format = 0;
-  uint32_t epoch_format = 0;
   bool disk_full = false;
   /// The run that this is said of; 0 before it was met.
   uint64_t run = 0;
@@ -66,12 +64,6 @@ struct liveness_view {
   }
   bool is_met(member_index m) const {
     return m < members.size() && members[m].run != 0;
-  }
-  uint32_t token_format(member_index m) const {
-    return m < members.size() ? members[m].token_format : 0;
-  }
-  uint32_t epoch_format(member_index m) const {
-    return m < members.size() ? members[m].epoch_format : 0;
   }
   move_state moving(member_index m) const {
     return m < members.size() ? members[m].moving : move_state{};

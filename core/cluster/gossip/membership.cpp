@@ -21,6 +21,9 @@ membership::membership(const membership_config& config,
   own.id = members[self];
   own.run = run;
   own.version = 1;
+  // Without these, a node of release 0.6.0 would use forms that are gone.
+  own.token_format = 2;
+  own.epoch_format = newest_epoch_format;
   own.reads_deltas = true;
   table_.set_own(own, true);
   view_.members[self].run = run;
@@ -112,8 +115,6 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   row.redis_host = own.redis_host;
   row.build = own.build;
   row.written = own.written;
-  row.token_format = own.token_format;
-  row.epoch_format = own.epoch_format;
   row.disk_full = own.disk_full;
   row.host = own.host;
   row.port = own.port;
@@ -259,8 +260,6 @@ member_liveness membership::judge(member_index m,
     out.stalled = row.unflushed_ms > config_.stalled_ms || out.verdict.is_hung;
     out.catching_up = row.catching_up;
     out.moving = row.moving;
-    out.token_format = row.token_format;
-    out.epoch_format = row.epoch_format;
     out.disk_full = row.disk_full;
     // Older nodes drop the field when they relay a row.
     out.build
@@ -328,10 +327,9 @@ bool membership::refresh_member(member_index m, uint64_t now_ms,
   auto changed
     = old.since_us == 0 || now.state != old.state || now.run != old.run
       || now.stalled != old.stalled || now.catching_up != old.catching_up
-      || now.token_format != old.token_format
-      || now.epoch_format != old.epoch_format || now.disk_full != old.disk_full
-      || now.build != old.build || is_news(old.moving, now.moving)
-      || now.accusers != old.accusers || !(now.verdict == old.verdict);
+      || now.disk_full != old.disk_full || now.build != old.build
+      || is_news(old.moving, now.moving) || now.accusers != old.accusers
+      || !(now.verdict == old.verdict);
   old = std::move(now);
   return changed;
 }

@@ -33,8 +33,6 @@ struct own_state {
   // As in member_row.
   uint64_t carriers_ms = 0;
   uint64_t written = 0;
-  uint32_t token_format = 0;
-  uint32_t epoch_format = 0;
   bool disk_full = false;
   told_load told;
   uint16_t redis_port = 0;

@@ -35,40 +35,15 @@ uint32_t group_of(const keyspace& x) {
   return x.own_group != 0 ? x.own_group : group_id(x.replication);
 }
 
-uint32_t format_of(const epoch& x) {
-  auto newest = feature::first_release;
-  auto uses = [&newest](feature what, bool is_used) {
-    newest = is_used ? std::max(newest, what) : newest;
-  };
-  for (const auto& ks : x.keyspaces) {
-    uses(feature::emptied_keyspaces, ks.emptied_us != 0);
-    uses(feature::replication_changes, ks.own_group != 0);
-    uses(feature::linearizable, ks.is_linearizable() || ks.read_only);
-    uses(feature::reused_labels, reuses_labels(ks.layout));
-    uses(feature::partition_places, ks.places.is_on());
-    uses(feature::mergeable, ks.is_mergeable());
-    uses(feature::closing_keyspaces, ks.is_closing());
-    uses(feature::caches, ks.is_cache());
-    uses(feature::transactions, ks.layout.merge || ks.layout.merges != 0);
-    for (const auto& option : keyspace_options())
-      if (option.needs > newest && option.value_in(ks) != option.initial)
-        newest = option.needs;
-  }
-  for (const auto& c : x.changes)
-    uses(feature::replication_changes, c.kind == change_kind::replication);
-  for (const auto& m : x.members) {
-    uses(feature::linearizable, m.voter != 0);
-    uses(feature::cache_failover, m.is_cache_suspended);
-  }
-  for (const auto& u : x.access.users)
-    uses(feature::access_keys, u.has_keys_or_table_grants());
-  uses(feature::autoscaling, bool{x.scales.who});
-  uses(feature::users, !x.access.empty());
-  uses(feature::retired_secrets, !x.access.retired.empty());
-  uses(feature::cluster_settings, !x.settings.empty());
-  uses(feature::batches, uses_batches(x));
-  uses(feature::partition_places, x.pauses_balancing);
-  return format_of(newest);
+bool has_had_partitions(const epoch& x) {
+  return std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                     [](const keyspace& ks) {
+                       return ks.is_linearizable();
+                     })
+         || std::any_of(x.members.begin(), x.members.end(),
+                        [](const member& m) {
+                          return m.voter != 0;
+                        });
 }
 
 std::vector<member> cache_members(const epoch& x) {
@@ -221,11 +196,6 @@ std::vector<member_index> waiting_members(const epoch& x) {
         && named.count(x.members[i].id) == 0)
       result.push_back(static_cast<member_index>(i));
   return result;
-}
-
-bool uses_batches(const epoch& x) {
-  return x.holds_joins || count_changes(x) != x.changes.size()
-         || !waiting_members(x).empty();
 }
 
 std::vector<member> members_after_change(const epoch& x) {

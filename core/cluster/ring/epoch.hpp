@@ -269,9 +269,9 @@ inline bool awaits_founding(const keyspace& x) {
 uint32_t group_of(const keyspace& x);
 
 struct epoch;
-/// The level of the newest feature that `x` uses. To read `x`, a node needs
-/// this level and that of `x.version`.
-uint32_t format_of(const epoch& x);
+
+/// Whether a Raft group may have counted the vote of a member of `x`.
+bool has_had_partitions(const epoch& x);
 
 /// Id of the keyspace called `name`: 32 bits of the hash of it, frozen.
 uint32_t keyspace_id(std::string_view name);
@@ -303,8 +303,8 @@ struct epoch {
   /// An operator keeps the balancer from moving partitions.
   bool pauses_balancing = false;
   /// The cluster version: the feature level that every member must have, and
-  /// may use. It is 0 until an upgrade from 0.5.0 or earlier is finished, and
-  /// in the epochs from before all founders of a new cluster had met.
+  /// may use. It is 0 in the epochs from before all founders of a new cluster
+  /// had met, and in those of a cluster that was just migrated.
   uint32_t version = 0;
   /// They apply on each node whose own configuration does not have them.
   cluster_settings settings{};
@@ -337,8 +337,6 @@ std::vector<member_change> active_batch(const epoch& x);
 size_t count_changes(const epoch& x);
 /// The joining members that no change names yet.
 std::vector<member_index> waiting_members(const epoch& x);
-/// Whether `x` needs `feature::batches`.
-bool uses_batches(const epoch& x);
 /// Applies the first change of `x`, and drops it and the lost members.
 void apply_first_change(epoch& x);
 

@@ -21,8 +21,7 @@ std::string encode(const epoch& x);
 /// Nothing if the bytes are malformed, or of an epoch that `validate` refuses.
 std::optional<epoch> decode_epoch(std::string_view bytes);
 
-/// `next`, which continues `base`, without the members that are unchanged. Only
-/// for peers that have `feature::epoch_deltas`.
+/// `next`, which continues `base`, without the members that are unchanged.
 std::string encode_delta(const epoch& base, const epoch& next);
 
 /// The full encoding for a delta; other bytes are returned unchanged. Nothing

@@ -25,14 +25,10 @@ inline size_t longest_stored_key(const keyspace& ks) {
                                                : short_key_bytes;
 }
 
-/// The limit on new keys in `ks`. `configured` is `limits.key-bytes`, and
-/// `has_long_keys` says whether the cluster version allows that feature.
-inline size_t key_limit(size_t configured, const keyspace& ks,
-                        bool has_long_keys) {
-  if (ks.layout.is_ordered)
-    return ordered_key_bytes;
-  return std::min(configured,
-                  has_long_keys ? longest_stored_key(ks) : short_key_bytes);
+/// The limit on new keys in `ks`. `configured` is `limits.key-bytes`.
+inline size_t key_limit(size_t configured, const keyspace& ks) {
+  return ks.layout.is_ordered ? ordered_key_bytes
+                              : std::min(configured, longest_stored_key(ks));
 }
 
 } // namespace covey::core

@@ -73,8 +73,6 @@ struct keyspace_option {
   /// One bit for each `conflict_policy` that has the option.
   unsigned policies = 0;
   option_rules rules;
-  /// An epoch needs the feature while the value is not `initial`.
-  feature needs = feature::first_release;
   std::string flag_help;
   std::string help;
   /// 0 if the option has a place of its own in the epoch's bytes.

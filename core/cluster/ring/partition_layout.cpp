@@ -55,11 +55,6 @@ split_limits read_split_limits(byte_reader& in) {
   return {in.u8() != 0, in.u32(), in.u32()};
 }
 
-bool reuses_labels(const partition_layout& x) {
-  return x.is_ordered
-         && (x.targets_founded >= slot_count || !x.skipped_labels.empty());
-}
-
 void splits_change::apply_to(partition_layout& x) const {
   if (what == mode::off || what == mode::manual)
     x.limits = {};

@@ -136,9 +136,6 @@ struct partition_layout {
   std::vector<uint32_t> skipped_labels{};
 };
 
-/// Whether release 0.4 cannot read the layout, because it reuses labels.
-bool reuses_labels(const partition_layout& x);
-
 /// A change of the settings for splits. What is not given stays.
 struct splits_change {
   enum class mode : uint8_t { off, manual, automatic };

@@ -5,23 +5,24 @@ namespace covey::core {
 namespace {
 
 struct feature_row {
-  feature what;
+  uint32_t level;
   std::string_view release;
   std::string_view description;
 };
 
 constexpr feature_row feature_rows[] = {
+  {oldest_cluster_version, "0.6.0", {}},
 #define COVEY_FEATURE(name, level, release, description)                       \
-  {feature::name, release, description},
+  {level, release, description},
 #include "covey/core/cluster/ring/features.def"
 };
 
 } // namespace
 
 std::string release_of(uint32_t version) {
-  std::string_view result;
+  auto result = feature_rows[0].release;
   for (const auto& row : feature_rows)
-    if (has_feature(version, row.what) || !needs_cluster_version(row.what))
+    if (row.level <= version)
       result = row.release;
   return std::string{result};
 }
@@ -32,7 +33,7 @@ std::optional<uint32_t> level_of_release(std::string_view name) {
   for (const auto& row : feature_rows)
     if (series != name
         && series == row.release.substr(0, row.release.rfind('.') + 1))
-      result = format_of(row.what);
+      result = row.level;
   return result;
 }
 
@@ -43,15 +44,9 @@ std::vector<std::string> irreversible_effects(uint32_t from, uint32_t to) {
                      + " can no longer start on a member's data directory, or "
                        "join the cluster");
   for (const auto& row : feature_rows)
-    if (needs_cluster_version(row.what) && has_feature(to, row.what)
-        && !has_feature(from, row.what))
+    if (!row.description.empty() && from < row.level && row.level <= to)
       result.emplace_back(row.description);
   return result;
-}
-
-std::string unfinished_upgrade_error(feature wanted) {
-  return "this feature needs cluster version " + release_of(format_of(wanted))
-         + "; upgrade all members, and then run 'covey upgrade finish'";
 }
 
 } // namespace covey::core

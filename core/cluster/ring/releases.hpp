@@ -11,8 +11,7 @@
 
 namespace covey::core {
 
-/// The release that names a cluster version, such as "0.6.0". A cluster without
-/// a version may use the features up to 0.5.0, and is named after that release.
+/// The release that names a cluster version, such as "0.6.0".
 std::string release_of(uint32_t version);
 
 /// The highest feature level of a release such as "0.6.0". The last number is
@@ -23,7 +22,11 @@ std::optional<uint32_t> level_of_release(std::string_view name);
 /// One sentence for each consequence of raising the cluster version.
 std::vector<std::string> irreversible_effects(uint32_t from, uint32_t to);
 
-/// The error for a request that needs a higher cluster version for `wanted`.
-std::string unfinished_upgrade_error(feature wanted);
+/// What an operator must do about a cluster whose version is below
+/// `oldest_cluster_version`.
+inline constexpr std::string_view too_old_advice
+  = "either run coveyd 0.6.0 on all nodes and finish that upgrade with 'covey "
+    "upgrade finish', or stop all nodes and start each once with --migrate, "
+    "which cannot be undone";
 
 } // namespace covey::core

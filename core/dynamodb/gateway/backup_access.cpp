@@ -116,8 +116,7 @@ void require_no_restore_of(api_exchange& x, const backup_record& backup,
 
 void await_new_point(api_exchange& x, const std::function<void(bool)>& done) {
   auto& data = x.parts().data;
-  if (data.archive().deadline_ms < data.date_ms()
-      || !data.may_use(feature::table_backups))
+  if (data.archive().deadline_ms < data.date_ms())
     return done(false);
   poll_point_job(
     x, archive_job_key(backup_key("-", std::to_string(data.random()))), 0,
@@ -133,14 +132,12 @@ void require_archiver(const api_exchange& x) {
   if (data.archive().deadline_ms < data.date_ms())
     refuse("The archiver has stopped or is failing: an operator must check the "
            "service that runs `covey backup LOCATION --follow`");
-  if (!data.may_use(feature::table_backups))
-    refuse("Backups and point-in-time recovery need release 0.5 on all nodes");
 }
 
 void visit_backups(api_exchange& x, key_span keys,
                    const std::function<bool(const backup_record&)>& visit,
                    const std::function<void()>& done) {
-  if (!x.parts().data.may_use(feature::table_backups) || keys.empty())
+  if (keys.empty())
     return done();
   auto call = begin_call(call_kind::list_backups, std::move(keys.first));
   arguments_of(call).bytes(keys.end);

@@ -123,11 +123,8 @@ catalog::found_record catalog::read_found(byte_reader reply) const {
     return {table};
   }
   auto is_rewound = was_restored || table->recovery_era.value_or(era) < era;
-  // A record of release 0.4 gets its era once no node would drop it again.
-  return {
-    table, is_rewound,
-    is_rewound
-      || (!table->recovery_era && data_.may_use(feature::table_recovery_eras))};
+  // A record that release 0.4 has stored has no era.
+  return {table, is_rewound, is_rewound || !table->recovery_era};
 }
 
 void catalog::find(const store_call& call, const table_handler& done,

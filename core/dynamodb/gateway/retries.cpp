@@ -32,8 +32,6 @@ std::string attempts_key(const api_exchange& x, uint64_t position,
 
 std::string stamp_of(const api_exchange& x, uint64_t tables) {
   std::string result;
-  if (!x.parts().data.may_use(feature::stamped_attempts))
-    return result;
   byte_writer out{result};
   out.u64(x.own_request().high);
   out.varint(x.attempt_number());

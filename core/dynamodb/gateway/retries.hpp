@@ -10,7 +10,6 @@ namespace covey::core::dynamodb {
 // stored result. `tables` is a number that differs if a table of the write has
 // been created again.
 
-/// Empty during an upgrade from release 0.4.
 std::string stamp_of(const api_exchange& x, uint64_t tables);
 /// False for the stamp of an earlier table of the same name.
 bool is_stamp_for(std::string_view stamp, uint64_t tables);

@@ -4,7 +4,6 @@
 
 #include "covey/core/base/error_code.hpp"
 #include "covey/core/base/request_id.hpp"
-#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
 #include "covey/core/dynamodb/gateway/known_revisions.hpp"
 #include "covey/core/dynamodb/gateway/table_record.hpp"
@@ -86,9 +85,6 @@ public:
   /// Counts their changes. It takes no lock.
   virtual uint32_t catalog_changes() const = 0;
 
-  /// Whether the cluster allows a feature, as `feature_support::by_majority`
-  /// decides.
-  virtual bool may_use(feature wanted) const = 0;
   /// Rises whenever an operator accepts that the keyspace has lost data.
   virtual uint64_t recovery_era() const = 0;
   virtual keyspace_regions regions() const = 0;

@@ -13,8 +13,7 @@ constexpr uint64_t deleted_table_budget_divisor = 100;
 } // namespace
 
 void stream_trimmer::run() {
-  if (!data_.may_use(feature::stream_trimming)
-      || data_.partition_starts().empty())
+  if (data_.partition_starts().empty())
     return run_later(0);
   std::vector<uint32_t> failed;
   for (const auto& [table, pass] : passes_)
@@ -54,8 +53,6 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
 }
 
 void stream_trimmer::trim(uint32_t table) {
-  if (!data_.may_use(feature::stream_trimming))
-    return;
   auto [i, is_new]
     = passes_.try_emplace(table, table_pass{data_.monotonic_ms()});
   if (!is_new && !i->second.has_failed)

@@ -14,7 +14,7 @@ bool names_data_centre(const caller& who, const store& data) {
 
 std::set<std::string> regions_of_new_table(const caller& who,
                                            const store& data) {
-  if (!data.may_use(feature::regional_tables) || !names_data_centre(who, data))
+  if (!names_data_centre(who, data))
     return {};
   return {who.region};
 }

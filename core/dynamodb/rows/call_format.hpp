@@ -24,7 +24,7 @@ inline constexpr slice_size short_slice{256, 64 << 10};
 inline constexpr slice_size longest_slice{2048, 2 << 20};
 
 /// DO NOT REORDER: the numbers travel. The function that runs a call describes
-/// its arguments and its reply.
+/// its arguments and its reply. Never reuse 13, 20 or 28, which are retired.
 enum class call_kind : uint8_t {
   // These need the table's schema at the leader.
   get = 0,
@@ -41,25 +41,21 @@ enum class call_kind : uint8_t {
   close_shard = 10,
   read_counter = 11,
   purge = 12,
-  count = 13,
   poll = 14,
   install_schema = 15,
   forget_schema = 16,
   use_token = 17,
   find_by_name = 18,
   find_by_id = 19,
-  list_names = 20,
   list_stream_tables = 21,
   allocate_id = 22,
   store_record = 23,
-  // Release 0.4 does not know these.
   record_attempt = 24,
   find_stale_records = 25,
   // Any replica can run these.
   get_eventually = 26,
   read_slice_eventually = 27,
-  check_version = 28,
-  // Only leaders run these, and release 0.4 does not know them.
+  // Only leaders run these.
   list_backups = 29,
   swap_backup = 30,
   request_point = 31,
@@ -90,7 +86,7 @@ enum class write_mode : uint8_t {
   transaction = 1,
   /// Only reports the outcome.
   dry_run = 2,
-  /// As `single`, with an attempt's stamp. Release 0.4 does not know it.
+  /// As `single`, with an attempt's stamp.
   stamped = 3,
 };
 

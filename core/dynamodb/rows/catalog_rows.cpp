@@ -110,28 +110,6 @@ void find_by_id(leader_call& call) {
   reply_with_record(call, call.key);
 }
 
-void check_version(leader_call& call) {
-  std::string_view value;
-  auto exists = call.db.find(call.key, value).has_value();
-  byte_reader record{value};
-  // The revision, the format, the name and the table's ID come first.
-  record.u64();
-  record.u8();
-  record.bytes();
-  record.u32();
-  if (!exists || record.u64() != call.in.varint())
-    call.refuse(refusal::outdated);
-}
-
-void list_names(leader_call& call) {
-  auto all = keys_with_prefix(name_key({}));
-  scan_stored(call.db, {std::string{call.key} + '\0', all.end}, false,
-              [&](std::string_view key, std::string_view) {
-                call.out().bytes(key.substr(all.first.size()));
-                return true;
-              });
-}
-
 void list_stream_tables(leader_call& call) {
   std::vector<std::string> keys;
   auto rest

@@ -39,13 +39,6 @@ void find_by_name(leader_call& call);
 /// Takes a holder (u64). Unless that is 0, the reply is also empty while
 /// another holder runs the table's jobs.
 void find_by_id(leader_call& call);
-/// Only gateways of release 0.5 send it. Takes a version (varint), and refuses
-/// the call unless the schema at the `record_key` has it. A replica that lags
-/// thus leaves the call to the leader.
-void check_version(leader_call& call);
-/// Only gateways up to release 0.5 send it. Replies with the names after the
-/// call's key (bytes).
-void list_names(leader_call& call);
 /// Takes the end of a range of keys whose values are `record_key`s (bytes),
 /// such as that of the names. Replies with the next key, and records (bytes).
 void list_stream_tables(leader_call& call);

@@ -101,7 +101,7 @@ void poll(leader_call& call) {
     call.notes.grown_streams.clear();
 }
 
-/// In the order of `call_kind`.
+/// In the order of `call_kind`. Retired numbers have no handler.
 constexpr std::array<void (*)(leader_call&), 32> handlers{
   get_stored_item,
   write_stored_item,
@@ -116,14 +116,14 @@ constexpr std::array<void (*)(leader_call&), 32> handlers{
   close_shard,
   read_counter,
   purge_slice,
-  count_slice,
+  nullptr,
   poll,
   install_schema,
   forget_schema,
   use_token,
   find_by_name,
   find_by_id,
-  list_names,
+  nullptr,
   list_stream_tables,
   allocate_id,
   store_record,
@@ -131,7 +131,7 @@ constexpr std::array<void (*)(leader_call&), 32> handlers{
   find_stale_records,
   get_stored_item,
   read_slice_with_schema,
-  check_version,
+  nullptr,
   list_backups,
   swap_backup,
   request_point};
@@ -139,8 +139,8 @@ constexpr std::array<void (*)(leader_call&), 32> handlers{
 /// Whether the call does a gateway's own work, and not a client's.
 bool is_background(call_kind x) {
   return x == call_kind::expire || x == call_kind::backfill
-         || x == call_kind::purge || x == call_kind::count
-         || x == call_kind::poll || x == call_kind::find_stale_records;
+         || x == call_kind::purge || x == call_kind::poll
+         || x == call_kind::find_stale_records;
 }
 
 /// Whether the call needs no write that is still unacknowledged. Other reads
@@ -148,8 +148,7 @@ bool is_background(call_kind x) {
 bool may_skip_pending_writes(call_kind x) {
   return x == call_kind::get || x == call_kind::get_eventually
          || x == call_kind::read_slice || x == call_kind::read_slice_eventually
-         || x == call_kind::read_records || x == call_kind::count
-         || x == call_kind::check_version || x == call_kind::find_by_name;
+         || x == call_kind::read_records || x == call_kind::find_by_name;
 }
 
 /// The argument has the kind (u8), the key (bytes), and if the call needs a
@@ -159,8 +158,8 @@ void run_call(database& db, std::string_view argument, std::string& reply) {
   auto kind = in.u8();
   auto key = in.bytes();
   leader_call call{db, notes_of(db), key, in, reply};
-  if (!in.ok() || kind >= handlers.size() || !db.context().split.is_ordered
-      || !call.serves(key))
+  if (!in.ok() || kind >= handlers.size() || handlers[kind] == nullptr
+      || !db.context().split.is_ordered || !call.serves(key))
     return db.fail(operation_status::invalid,
                    "the call is malformed or reached the wrong partition; run "
                    "the same release on all nodes");

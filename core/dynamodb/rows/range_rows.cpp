@@ -130,23 +130,4 @@ void purge_slice(leader_call& call) {
   write_next(call, rest);
 }
 
-void count_slice(leader_call& call) {
-  std::map<part_number, std::pair<uint64_t, uint64_t>> parts;
-  auto visit = [&parts](std::string_view key, std::string_view value) {
-    if (holds_item(key)) {
-      auto& [items, bytes] = parts[part_of_key(key)];
-      ++items;
-      bytes += decode_stored_item(value).size;
-    }
-    return true;
-  };
-  write_next(call, scan_slice(call.db, range_of(call), false, visit,
-                              size_of_bulk_slice(call.db.context())));
-  for (const auto& [part, sums] : parts) {
-    call.out().u32(part);
-    call.out().varint(sums.first);
-    call.out().varint(sums.second);
-  }
-}
-
 } // namespace covey::core::dynamodb

@@ -19,8 +19,5 @@ void read_slice(leader_call& call);
 void read_slice_with_schema(leader_call& call);
 /// Deletes keys.
 void purge_slice(leader_call& call);
-/// Only gateways up to release 0.5 send it.
-/// Replies with a part (u32), its items and their bytes (varint) for each part.
-void count_slice(leader_call& call);
 
 } // namespace covey::core::dynamodb

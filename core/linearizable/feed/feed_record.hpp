@@ -120,8 +120,7 @@ struct feed_page {
   bool awaits_merge = false;
   /// Filled by `add`.
   std::string records;
-  /// Of `locate` with a pin, and of a `mark_request`. It needs
-  /// `feature::checked_points`.
+  /// Of `locate` with a pin, and of a `mark_request`.
   std::optional<partition_figures> figures{};
 
   void add(const feed_position& at, const feed_record& x);

@@ -101,8 +101,6 @@ private:
   void add_elements(const key_image& old, const key_image& now,
                     feed_record& x) {
     constexpr size_t max_bytes = 1 << 20;
-    if (!db_.context().has_checked_points)
-      return;
     auto changes = changed_elements(db_, now.head, old.value, now.value);
     if (!changes)
       return;

@@ -145,20 +145,6 @@ struct host_context {
   split_settings split;
   /// Only for the sweeper: `find` deletes this many expired fields of a hash.
   size_t fields_to_sweep = 0;
-  /// Every member can read strings that are stored in pieces.
-  bool may_split_strings = true;
-  /// Every member has `feature::packed_collections`.
-  bool may_pack_collections = true;
-  /// Every member has `feature::hash_field_expiry`.
-  bool may_expire_fields = true;
-  /// Every member can read log entries that are pieces of an operation.
-  bool may_stage_entries = true;
-  /// Every member has `feature::checked_points`.
-  bool has_checked_points = true;
-  /// Every member understands `operation_status::deferred`.
-  bool may_defer = true;
-  /// Every member can decode a failure in place of a reply.
-  bool has_failure_codes = true;
   /// Changes of keys are added to `leader_notes::changes`.
   bool records_changes = false;
   /// The member that has sent the operation, and its boot generation.

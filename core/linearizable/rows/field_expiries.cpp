@@ -35,9 +35,6 @@ ranked_index& field_expiries::index_of(const key_head& head) {
 
 void field_expiries::move(const key_head& head, std::string_view field,
                           uint64_t old_ms, uint64_t new_ms) {
-  if (new_ms != 0 && !db_.context().may_expire_fields)
-    return db_.fail(operation_status::invalid,
-                    "hash fields can expire only after 'covey upgrade finish'");
   has_changed_ = true;
   if (head.collection != 0 && old_ms != 0)
     index_of(head).erase(timed_field(old_ms, field));

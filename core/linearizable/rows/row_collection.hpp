@@ -67,8 +67,7 @@ public:
 
 private:
   bool may_pack() const {
-    return db_.context().may_pack_collections
-           && (head_.kind == value_kind::hash || head_.kind == value_kind::set);
+    return head_.kind == value_kind::hash || head_.kind == value_kind::set;
   }
   uint64_t expiry_of(std::string_view stored) const;
   void pack_if_small();

@@ -73,8 +73,7 @@ void string_pieces::assign(std::string_view value) {
 bool should_split(const database& db, uint64_t size) {
   const auto& context = db.context();
   // Splitting takes space, which a full disk or quota does not have.
-  return context.may_split_strings && !context.refuses_values()
-         && size > string_pieces::max_whole_bytes;
+  return !context.refuses_values() && size > string_pieces::max_whole_bytes;
 }
 
 void split_string(database& db, key_head& head, std::string_view value) {

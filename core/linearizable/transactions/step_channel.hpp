@@ -26,10 +26,6 @@ public:
   virtual uint32_t round_trip_ms() const {
     return 0;
   }
-  /// The features that steps may use.
-  virtual feature_set features() const {
-    return {newest_epoch_format};
-  }
   lock_timeouts timeouts() const {
     return lock_timeouts{round_trip_ms()};
   }

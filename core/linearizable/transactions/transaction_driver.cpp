@@ -42,8 +42,7 @@ public:
     auto margin_ms = decision_margin_ms + 2 * uint64_t{channel.round_trip_ms()};
     give_up_ms_ = request_.deadline_ms - std::min(margin_ms, left_ms / 4);
     auto rest_ms = after_lock_ms + 4 * uint64_t{channel.round_trip_ms()};
-    limits_waits_ = channel.features().has(feature::limited_lock_waits)
-                    && !std::holds_alternative<pin_request>(request_.body);
+    limits_waits_ = !std::holds_alternative<pin_request>(request_.body);
     last_lock_ms_
       = give_up_ms_ - (limits_waits_ ? std::min(rest_ms, left_ms / 2) : 0);
   }

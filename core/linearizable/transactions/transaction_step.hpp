@@ -81,7 +81,7 @@ struct transaction_step {
   /// An encoded `operation`; for `decide`, an encoded `operation_result`.
   std::string body{};
   /// Of `prepare`: with a lock that it got later than this after its first try,
-  /// the transaction could not finish. Needs `feature::limited_lock_waits`.
+  /// the transaction could not finish.
   std::optional<uint64_t> max_wait_ms{};
 
   bool writes() const {

@@ -66,20 +66,13 @@ CAF_TEST(changes that are wrong or late do not reach the keeper) {
   CAF_CHECK(keeper->proposals.empty());
 }
 
-CAF_TEST(a keyspace is emptied once all members can read that) {
+CAF_TEST(a keyspace is emptied at a time that no clock has reached) {
   auto in = request();
   in.set_name("default");
   in.set_alter(true);
   in.set_empty(true);
-  node->cluster.peers[1].epoch_format = 1;
-  auto out = ask(in);
-  CAF_CHECK(code_of(out) == errc::change_refused);
-  CAF_CHECK(out.text().find("older version") != std::string::npos);
-  CAF_CHECK(keeper->proposals.empty());
   auto beliefs = std::make_shared<core::liveness_view>();
   beliefs->members.resize(node->newest_view()->members());
-  for (auto& m : beliefs->members)
-    m.epoch_format = core::newest_epoch_format;
   keeper->outcome.id = {1, 2};
   tell(admin, liveness_atom::value, liveness_ptr{beliefs});
   auto before_us = node->date_us();
@@ -105,45 +98,6 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
       CAF_FAIL(sys.render(err));
     });
   CAF_CHECK(answered);
-}
-
-CAF_TEST(a change waits for versions that gossip has not brought yet) {
-  auto in = request();
-  in.set_policy("mergeable");
-  self->request(aut, caf::infinite, in);
-  sched.run();
-  tell(admin, tick_atom::value);
-  CAF_CHECK(self->mailbox().empty());
-  CAF_CHECK(keeper->proposals.empty());
-  for (auto& peer : node->cluster.peers)
-    peer.epoch_format = core::newest_epoch_format;
-  tell(admin, tick_atom::value);
-  CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
-}
-
-CAF_TEST(a cache is refused while a member cannot read it) {
-  auto in = request();
-  in.set_policy("cache");
-  for (auto& peer : node->cluster.peers)
-    peer.epoch_format = core::cache_epoch_format - 1;
-  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
-  CAF_CHECK(keeper->proposals.empty());
-}
-
-CAF_TEST(a change is allowed by the epoch that it produces) {
-  for (auto& peer : node->cluster.peers)
-    peer.epoch_format = core::format_of(core::feature::splits);
-  auto in = request();
-  in.set_policy("linearizable");
-  in.set_splits("manual");
-  in.set_max_rate(0);
-  CAF_CHECK(code_of(ask(in)) == errc::none);
-  in.set_max_rate(1);
-  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
-  in.clear_max_rate();
-  in.set_ordered(true);
-  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
-  CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
 }
 
 CAF_TEST(a change that produces no epoch does not reach the keeper) {

@@ -84,36 +84,6 @@ struct fixture : test::gateway_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(admin_members_tests, fixture)
 
-CAF_TEST(a node that cannot read strings in pieces joins only older members) {
-  tell(admin, view_atom::value, next_view([](core::epoch& x) {
-         x.keyspaces.front().policy = core::conflict_policy::linearizable;
-       }));
-  refuse();
-  auto in = join();
-  in.set_epoch_format(core::mergeable_epoch_format);
-  for (auto format :
-       {core::mergeable_epoch_format, core::newest_epoch_format}) {
-    for (auto& peer : node->cluster.peers)
-      peer.epoch_format = format;
-    auto is_too_old
-      = ask(in).DebugString().find("older version") != std::string::npos;
-    CAF_CHECK_EQUAL(is_too_old, format == core::newest_epoch_format);
-  }
-}
-
-CAF_TEST(a new feature is refused with the command that allows it) {
-  for (auto& peer : node->cluster.peers)
-    peer.epoch_format = core::newest_epoch_format;
-  core::liveness_view all_up;
-  cluster_snapshot now{*node, *view, all_up};
-  constexpr auto wanted = core::feature::cluster_version;
-  CAF_CHECK_NOT_EQUAL(why_unsupported(wanted, now).find("covey upgrade finish"),
-                      std::string::npos);
-  CAF_CHECK(!awaits_version(wanted, now));
-  node->cluster.version.current = core::newest_epoch_format;
-  CAF_CHECK_EQUAL(why_unsupported(wanted, now), "");
-}
-
 CAF_TEST(a new member gets the epoch that has it) {
   decide(core::add_member{fresh()});
   auto out = ask(join());

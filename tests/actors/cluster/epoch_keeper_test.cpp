@@ -52,11 +52,10 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
   CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 2u);
 }
 
-CAF_TEST(only peers that read deltas are sent them) {
+CAF_TEST(peers are sent deltas) {
   auto base = after(add("albums"));
   shard.rows = {{epoch_store::epoch_name, core::encode(base)}};
   restart();
-  node->cluster.peers[0].epoch_format = core::batch_epoch_format;
   connect(0);
   connect(2);
   propose(add("photos"));
@@ -64,14 +63,13 @@ CAF_TEST(only peers that read deltas are sent them) {
   auto next = after(base, add("photos"));
   auto delta = core::encode_delta(base, next);
   CAF_CHECK(heard(0, paxos_verb::accept).value().value == delta);
-  CAF_CHECK(heard(2, paxos_verb::accept).value().value == core::encode(next));
+  CAF_CHECK(heard(2, paxos_verb::accept).value().value == delta);
   accept(0);
   CAF_CHECK(word(0).value().epoch == delta);
-  CAF_CHECK(word(2).value().epoch == core::encode(next));
+  CAF_CHECK(word(2).value().epoch == delta);
 }
 
 CAF_TEST(the second epoch is proposed whole because first epochs may differ) {
-  node->cluster.peers[0].epoch_format = core::batch_epoch_format;
   connect(0);
   propose(add("photos"));
   promise(0);
@@ -83,10 +81,10 @@ CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
   auto leaving = *first;
   for (auto& k : leaving.keyspaces)
     k.replication.total = 1;
-  leaving = after(
-    leaving, core::change_members{core::change_members::verb::leave,
-                                  {first->members[0].id, first->members[1].id},
-                                  first->id});
+  leaving
+    = after(leaving,
+            core::change_members{core::change_members::verb::leave,
+                                 {first->members[0].id, first->members[1].id}});
   shard.rows = {{epoch_store::epoch_name, core::encode(leaving)}};
   restart();
   connect(0);

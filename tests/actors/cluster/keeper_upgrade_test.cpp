@@ -18,15 +18,7 @@ struct upgrade_fixture : test::keeper_fixture {
     base.keyspaces.front().policy = core::conflict_policy::linearizable;
     shard.rows = {{epoch_store::epoch_name, core::encode(base)}};
     restart();
-    meet(0, core::newest_epoch_format);
-  }
-  void meet(core::member_index m, uint32_t format) {
-    node->cluster.peers[m].epoch_format = format;
-    connect(m);
-  }
-  errc try_to_found() {
-    propose(core::found_keyspace{}, true);
-    return outcomes.back().code;
+    connect(0);
   }
   /// Whether the epoch with this change has places.
   bool decide(const core::epoch_change& change) {
@@ -42,29 +34,8 @@ struct upgrade_fixture : test::keeper_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(keeper_upgrade_tests, upgrade_fixture)
 
-CAF_TEST(founding waits for the version of a member but not for ever) {
-  CAF_CHECK(try_to_found() == errc::unavailable);
-  live_ms(5000);
-  CAF_CHECK(!decide(core::found_keyspace{}));
-}
-
-CAF_TEST(places begin once all members are upgraded and connected) {
-  meet(2, core::format_of(core::feature::quotas));
-  CAF_CHECK(!decide(core::found_keyspace{}));
-  node->cluster.peers[2].epoch_format = core::newest_epoch_format;
-  tell(aut, peer_down_atom::value, core::member_index{2});
-  CAF_CHECK(!decide(core::begin_votes_anew{}));
-  connect(2);
-  CAF_CHECK(decide(core::begin_votes_anew{}));
-}
-
-CAF_TEST(places stay off after balancing has ended) {
-  using mode = core::set_balancing::mode;
-  meet(2, core::newest_epoch_format);
+CAF_TEST(a keyspace is founded with places although a member is away) {
   CAF_CHECK(decide(core::found_keyspace{}));
-  CAF_CHECK(!decide(core::set_balancing{mode::end}));
-  CAF_CHECK(!decide(core::begin_votes_anew{}));
-  CAF_CHECK(decide(core::set_balancing{mode::resume}));
 }
 
 CAF_TEST(a new cluster uses its version once that is on disk) {
@@ -73,10 +44,11 @@ CAF_TEST(a new cluster uses its version once that is on disk) {
   node->hooks.store_version = [is_writable](uint32_t) {
     return *is_writable;
   };
+  node->cluster.version.current = 0;
   node->cluster.version.offer = newest;
   for (auto& peer : node->cluster.peers)
     peer.versions = handshake_versions{newest, newest};
-  meet(2, newest);
+  connect(2);
   CAF_CHECK_EQUAL(node->cluster.version.current.load(), 0U);
   *is_writable = true;
   live_ms(10'000);
@@ -93,14 +65,16 @@ CAF_TEST(a founder that has lost its disk returns to the version of its peers) {
     return true;
   };
   node->cluster.version.current = newest;
-  node->cluster.peers[2].versions = handshake_versions{newest, 0};
-  meet(2, newest);
+  node->cluster.peers[2].versions
+    = handshake_versions{newest, core::oldest_cluster_version};
+  connect(2);
   // So far, it could be the peer that has lost its record of the version.
   CAF_CHECK_EQUAL(node->cluster.version.current.load(), newest);
   doubt_disk(*node, 2, "the peer has seen a later boot generation");
   live_ms(100);
-  CAF_CHECK_EQUAL(node->cluster.version.current.load(), 0U);
-  CAF_CHECK_EQUAL(*stored, 0U);
+  CAF_CHECK_EQUAL(node->cluster.version.current.load(),
+                  core::oldest_cluster_version);
+  CAF_CHECK_EQUAL(*stored, core::oldest_cluster_version);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

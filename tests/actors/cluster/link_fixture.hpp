@@ -4,6 +4,7 @@
 
 #include "covey/actors/cluster/peer_link.hpp"
 #include "covey/messages/burst.hpp"
+#include "covey/messages/compact_frames.hpp"
 #include "covey/messages/convert.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
@@ -16,6 +17,31 @@ struct sent_frame {
   frame_kind kind;
   std::string message;
 };
+
+inline void expand_requests(const std::string& frame,
+                            std::vector<sent_frame>& out) {
+  core::shared_bytes bytes{frame};
+  for (compact_request_reader in{bytes}; in.next();) {
+    replica_op op;
+    in.read(bytes, op);
+    wire::ReplicaRequest request;
+    to_wire(op, request);
+    out.push_back({frame_kind::replica_request, request.SerializeAsString()});
+  }
+}
+
+inline void expand_answers(const std::string& frame,
+                           std::vector<sent_frame>& out) {
+  for (compact_answer_reader in{frame}; in.next();) {
+    replica_answer answer;
+    in.read(answer);
+    answer.id = in.id();
+    answer.bytes = std::string{in.record()};
+    wire::ReplicaAnswer response;
+    to_wire(answer, response);
+    out.push_back({frame_kind::replica_answer, response.SerializeAsString()});
+  }
+}
 
 struct link_fixture : node_fixture {
   explicit link_fixture(uint32_t workers = 1)
@@ -70,6 +96,8 @@ struct link_fixture : node_fixture {
     out.set_target(node->me().name);
     out.set_session(in_session);
     out.set_run(30);
+    out.set_newest_version(core::newest_epoch_format);
+    out.set_offered_version(core::newest_epoch_format);
     out.add_incarnations(88);
     return out;
   }
@@ -82,6 +110,8 @@ struct link_fixture : node_fixture {
     out.set_member_high(peer.id.high);
     out.set_member_low(peer.id.low);
     out.set_run(30);
+    out.set_newest_version(core::newest_epoch_format);
+    out.set_offered_version(core::newest_epoch_format);
     out.add_incarnations(88);
     return out;
   }
@@ -121,7 +151,7 @@ struct link_fixture : node_fixture {
     send_as(remote.handle, aut, burst_atom::value, session, taken, bytes);
   }
   /// All frames sent since the last call.
-  std::vector<sent_frame> take() {
+  std::vector<sent_frame> take_frames() {
     std::vector<sent_frame> result;
     for (const auto& burst : remote.bursts) {
       CAF_CHECK_EQUAL(burst.session, session);
@@ -133,6 +163,18 @@ struct link_fixture : node_fixture {
       CAF_CHECK(frames.ok());
     }
     remote.bursts.clear();
+    return result;
+  }
+  /// The same without marks, and with a Protobuf frame for each compact entry.
+  std::vector<sent_frame> take() {
+    std::vector<sent_frame> result;
+    for (auto& frame : take_frames())
+      if (frame.kind == frame_kind::compact_requests)
+        expand_requests(frame.message, result);
+      else if (frame.kind == frame_kind::compact_answers)
+        expand_answers(frame.message, result);
+      else if (frame.kind != frame_kind::mark)
+        result.push_back(std::move(frame));
     return result;
   }
   /// The only frame sent since the last call.

@@ -17,12 +17,10 @@ using kinds = std::vector<frame_kind>;
 namespace {
 
 struct fixture : test::link_fixture {
-  void connect(bool reads_compact = true) {
+  void connect() {
     if (!aut)
       start(0);
-    auto in = hello(session + 1);
-    in.set_reads_compact(reads_compact);
-    greet(in);
+    greet(hello(session + 1));
     CAF_REQUIRE(up() && remote.welcomes.back().reads_compact());
     remote.bursts.clear();
   }
@@ -30,8 +28,9 @@ struct fixture : test::link_fixture {
   kinds take_kinds() {
     kinds result;
     sent.clear();
-    for (const auto& frame : take()) {
-      result.push_back(frame.kind);
+    for (const auto& frame : take_frames()) {
+      if (frame.kind != frame_kind::mark)
+        result.push_back(frame.kind);
       core::shared_bytes bytes{frame.message};
       if (frame.kind == frame_kind::compact_requests)
         for (compact_request_reader in{bytes}; in.next();)
@@ -144,17 +143,6 @@ CAF_TEST(reads and writes share a frame and other requests keep their place) {
   CAF_CHECK(sent[1].key == "w" && sent[1].payload() == "record");
   CAF_CHECK_EQUAL(sent[2].id, sent[0].id + 4);
   CAF_CHECK_EQUAL(node->worker.counters.frames_sent - frames_before, 4u);
-}
-
-CAF_TEST(a downgraded peer gets Protobuf frames again) {
-  for (auto is_new : {true, false, true}) {
-    connect(is_new);
-    ask({read()});
-    tell(aut, replica_answers{1, {record(7, "record")}});
-    kinds compact{frame_kind::compact_requests, frame_kind::compact_answers};
-    kinds general{frame_kind::replica_request, frame_kind::replica_answer};
-    CAF_CHECK(take_kinds() == (is_new ? compact : general));
-  }
 }
 
 CAF_TEST(each deadline is translated to the clock of the peer) {

@@ -29,12 +29,9 @@ struct fixture : test::link_fixture {
     partition_hosts.assign(2, caf::actor_cast<partition_host_actor>(host));
   }
 
-  void connect(bool reads_pieces = true) {
+  void connect() {
     start(0);
-    auto in = hello();
-    in.set_reads_pieces(reads_pieces);
-    in.set_unpacks(true);
-    greet(in);
+    greet(hello());
     CAF_REQUIRE(up() && remote.welcomes.back().reads_pieces());
     remote.bursts.clear();
   }
@@ -114,16 +111,6 @@ CAF_TEST(frames beyond the limit of the queue are dropped) {
   send_frame("small", 1);
   reflect_all();
   CAF_CHECK((delivered == frames{large, large, "small"}));
-}
-
-CAF_TEST(an older peer gets whole frames in order) {
-  connect(false);
-  send_frame(large, 1);
-  send_frame("next", 0);
-  auto sent = take();
-  CAF_REQUIRE_EQUAL(sent.size(), 2U);
-  CAF_CHECK(sent[0].kind == frame_kind::partitions && sent[0].message == large);
-  CAF_CHECK_EQUAL(sent[1].message, "next");
 }
 
 CAF_TEST(a large frame without a stream leaves at once in pieces) {
@@ -223,9 +210,7 @@ CAF_TEST(a missing piece ends the session and the next one begins afresh) {
   CAF_CHECK(!up());
   CAF_CHECK_EQUAL(node->worker.links_under_way->held(), 0U);
   remote.bursts.clear();
-  auto in = hello(6);
-  in.set_reads_pieces(true);
-  greet(in);
+  greet(hello(6));
   send_frame(large + "2", 1);
   reflect_all();
   CAF_CHECK(delivered == frames{large + "2"});

@@ -41,19 +41,32 @@ CAF_TEST(a hello is welcomed and opens the session) {
 }
 
 CAF_TEST(a peer below the cluster version is disconnected and refused) {
+  node->cluster.version.current = core::oldest_cluster_version;
   start(0);
-  greet(hello());
+  auto in = hello();
+  in.set_newest_version(core::oldest_cluster_version);
+  in.set_offered_version(core::oldest_cluster_version);
+  greet(in);
   CAF_REQUIRE(up());
   node->cluster.version.current = core::newest_epoch_format;
   tick();
   CAF_CHECK(!up());
-  auto in = hello();
   greet(in);
   CAF_CHECK(!up() && welcomed().code() != 0);
-  in.set_newest_version(core::newest_epoch_format);
-  greet(in);
+  greet(hello());
   tick();
   CAF_CHECK(up());
+}
+
+CAF_TEST(a peer whose upgrade to the oldest version is unfinished is refused) {
+  node->cluster.version.current = core::oldest_cluster_version;
+  start(0);
+  auto in = hello();
+  in.set_newest_version(core::oldest_cluster_version);
+  in.set_offered_version(0);
+  greet(in);
+  CAF_CHECK(!up());
+  CAF_CHECK(welcomed().text().find("--migrate") != std::string::npos);
 }
 
 CAF_TEST(other clusters members and epochs are refused and told why) {

@@ -18,13 +18,8 @@ struct fixture : test::coordinator_fixture {
     changed->members[2].data_centre = "elsewhere";
     tell(aut, view_atom::value,
          view_ptr{std::make_shared<const core::cluster_view>(changed)});
-    know(core::newest_epoch_format);
-  }
-  void know(uint32_t format) {
     auto beliefs = std::make_shared<core::liveness_view>();
     beliefs->members.resize(3);
-    for (auto& m : beliefs->members)
-      m.epoch_format = format;
     tell(aut, liveness_atom::value, liveness_ptr{beliefs});
   }
   /// A put at ALL that the shard here has committed.
@@ -84,13 +79,6 @@ CAF_TEST(a silent neighbour is gone around) {
   CAF_CHECK_EQUAL(asked(other), 0u);
   tick_after_ms(1);
   CAF_CHECK(take(other).payload() == "the record");
-}
-
-CAF_TEST(older versions are sent a copy each) {
-  know(0);
-  put_committed();
-  CAF_CHECK(take(1).as<record_transfer>().relay_to.empty());
-  CAF_CHECK(take(2).as<record_transfer>().relay_to.empty());
 }
 
 CAF_TEST(what another node hands on goes to the home and its answer back) {

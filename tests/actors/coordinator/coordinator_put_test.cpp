@@ -102,7 +102,7 @@ CAF_TEST(a client that knows nothing of siblings gets no context) {
   CAF_CHECK(client.answers[0].context.empty());
 }
 
-CAF_TEST(contexts name requests once all members read that) {
+CAF_TEST(contexts name recent requests) {
   auto op = put();
   core::record r;
   core::write w;
@@ -130,30 +130,8 @@ CAF_TEST(contexts name requests once all members read that) {
     CAF_REQUIRE(answered(errc::none));
     return token_of(client.answers[0].context, "k")->requests.size();
   };
-  auto beliefs = std::make_shared<core::liveness_view>();
-  beliefs->members.resize(3);
-  auto tell_formats = [&](uint32_t last, uint64_t run) {
-    for (auto& m : beliefs->members) {
-      m.run = 1;
-      m.token_format = core::newest_token_format;
-    }
-    beliefs->members[2].run = run;
-    beliefs->members[2].token_format = last;
-    tell(aut, liveness_atom::value,
-         liveness_ptr{std::make_shared<core::liveness_view>(*beliefs)});
-  };
-  CAF_CHECK_EQUAL(named(), 0u);
-  tell_formats(0, 1);
-  CAF_CHECK_EQUAL(named(), 0u);
-  tell_formats(core::newest_token_format, 1);
   CAF_CHECK_EQUAL(named(), 1u);
-  // Who was not heard yet reads what it did before.
-  tell_formats(0, 0);
-  CAF_CHECK_EQUAL(named(), 1u);
-  tell_formats(0, 1);
-  CAF_CHECK_EQUAL(named(), 0u);
   // What is older than any copy under way is of no use.
-  tell_formats(core::newest_token_format, 1);
   pass_ms(config.copies_live_us / 1000 + 1);
   op.deadline_us = now_us + 1'000'000;
   CAF_CHECK_EQUAL(named(), 0u);

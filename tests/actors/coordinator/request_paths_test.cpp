@@ -242,11 +242,11 @@ CAF_TEST(a write that meets a full disk is forwarded with its value) {
   auto full = refusal(sent(1)[0].id, errc::disk_full);
   CAF_REQUIRE(path.on_response(r, ticket::unpack(full.id), full)
               == next_step::forward);
-  const auto& kept = *r.as<early_put>().op;
-  CAF_CHECK(kept.payload() == "v" && kept.key == r.key);
-  CAF_CHECK(kept.level.level == core::consistency_level::quorum);
-  CAF_CHECK_EQUAL(kept.keyspace, r.keyspace->id);
-  CAF_CHECK_EQUAL(kept.deadline_us, r.deadline_us);
+  const auto& held = *r.as<early_put>().op;
+  CAF_CHECK(held.payload() == "v" && held.key == r.key);
+  CAF_CHECK(held.level.level == core::consistency_level::quorum);
+  CAF_CHECK_EQUAL(held.keyspace, r.keyspace->id);
+  CAF_CHECK_EQUAL(held.deadline_us, r.deadline_us);
 }
 
 CAF_TEST(forwarding tries each other replica once) {

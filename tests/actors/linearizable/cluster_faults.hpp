@@ -48,7 +48,6 @@ inline cluster_shape shape_for(uint64_t seed, uint32_t partitions,
                                const core::partition_layout& layout = {}) {
   auto result = in_one_data_centre(3 + seed % 3, 3, partitions);
   result.layout = layout;
-  result.has_all_features = seed % 5 != 3;
   return result;
 }
 
@@ -151,9 +150,6 @@ public:
       case 13:
         cluster_.worker_of(victim, key).paused_until_ms
           = cluster_.now_ms + cluster_.random() % 3000;
-        break;
-      case 14:
-        cluster_.has_all_features = true;
         break;
       default:
         cluster_.broken_lines.emplace(victim, any());

@@ -146,7 +146,7 @@ core::command_list increment() {
 
 } // namespace
 
-CAF_TEST(a read through a follower needs no round once all members can tell) {
+CAF_TEST(a read through a follower needs no round) {
   cluster x;
   x.call(0, {"set", "k", "v"});
   uint64_t round = 0;
@@ -163,9 +163,6 @@ CAF_TEST(a read through a follower needs no round once all members can tell) {
   CAF_CHECK(round == 0 && witnesses == 1);
   CAF_CHECK_EQUAL(x.get(x.leader()), "v");
   CAF_CHECK_EQUAL(round, 1U);
-  x.has_all_features = false;
-  CAF_CHECK_EQUAL(x.get(x.follower()), "v");
-  CAF_CHECK(round == 2 && witnesses == 1);
 }
 
 CAF_TEST(a witness with a replaced voter id proves nothing) {
@@ -414,22 +411,6 @@ CAF_TEST(one large value is logged in fragments and survives a restart) {
   }
   x.run(3000);
   CAF_CHECK(x.get(0) == value);
-}
-
-CAF_TEST(until an upgrade is finished a leader may stall for a large entry) {
-  cluster x;
-  x.has_all_features = false;
-  auto term = x.term();
-  auto leader = x.leader();
-  core::command_list large{core::command_mode::atomic, {}, {}};
-  for (const auto* key : {"a", "b", "c", "d", "k"})
-    large.commands.push_back({"set", key, std::string(1'000'000, 'v')});
-  auto done = x.begin(leader, "k", large);
-  x.step();
-  x.nodes[leader].paused_until_ms = x.now_ms + 1600;
-  x.run(2500);
-  CAF_CHECK(done->value().what == outcome::done);
-  CAF_CHECK_EQUAL(x.term(), term);
 }
 
 CAF_TEST(writes wait for the write out of a majority and reads go on) {

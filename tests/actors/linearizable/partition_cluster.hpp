@@ -24,8 +24,6 @@ struct cluster_shape {
   core::partition_layout layout{};
   std::string leaders{};
   uint32_t stale_reads_ms = 0;
-  /// False: the cluster behaves as while a member runs release 0.4.
-  bool has_all_features = true;
 };
 
 inline cluster_shape in_one_data_centre(size_t members, uint32_t replicas,
@@ -84,8 +82,7 @@ public:
 
   partition_cluster(uint64_t seed, const cluster_shape& shape,
                     partition_node_options options)
-    : random(seed), has_all_features(shape.has_all_features),
-      options_(std::move(options)) {
+    : random(seed), options_(std::move(options)) {
     if (options_.replicas.execution.procedures == nullptr)
       options_.replicas.execution.procedures = &core::redis_data_procedures();
     options_.replicas.execution.now_us = [this] {
@@ -115,8 +112,7 @@ public:
     ks.stale_reads_ms = shape.stale_reads_ms;
     views.push_back(std::make_shared<const core::cluster_view>(
       std::make_shared<const core::epoch>(
-        core::make_next(first, core::found_keyspace{}, has_all_features)
-          .next.value())));
+        core::make_next(first, core::found_keyspace{}).next.value())));
     add_nodes();
   }
 
@@ -209,7 +205,7 @@ public:
   }
   /// Returns false if the change is not valid now.
   bool decide(const core::epoch_change& change) {
-    auto made = core::make_next(newest().epoch(), change, has_all_features);
+    auto made = core::make_next(newest().epoch(), change);
     if (!made.next)
       return false;
     views.push_back(std::make_shared<const core::cluster_view>(
@@ -315,7 +311,6 @@ public:
   /// Frames, flushes and jobs have no random delays.
   bool is_prompt = false;
   /// As in `cluster_shape`. It may only become true.
-  bool has_all_features;
   /// Of the requests that are submitted.
   bool is_patient = false;
   /// A planted bug: membership changes do not wait for the partitions.
@@ -496,8 +491,6 @@ private:
     auto& x = nodes[i];
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     conditions.rows_are_cached = x.rows_are_cached;
-    if (!has_all_features)
-      conditions.features = {core::format_of(core::feature::string_pieces)};
     conditions.shares_flusher = x.workers.size() > 2;
     run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {

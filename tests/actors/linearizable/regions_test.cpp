@@ -273,22 +273,6 @@ CAF_TEST(an eventual read stays in its data centre) {
   }
 }
 
-CAF_TEST(a keyspace from before the upgrade keeps its strong reads) {
-  auto shape = shape_of("east:1,west:1,north:1", "", 1);
-  shape.has_all_features = false;
-  cluster x{shape};
-  x.has_all_features = true;
-  core::alter_keyspace change;
-  change.name = "default";
-  change.leaders = "east";
-  CAF_REQUIRE(x.decide(change));
-  x.run(10'000);
-  CAF_CHECK(x.leading_data_centres() == names{"east"});
-  x.call(0, {"set", "k", "v"});
-  CAF_CHECK_EQUAL(x.stale_get(4), "v");
-  CAF_CHECK_GREATER(x.call(4, {"get", "k"}, true).elapsed_ms, round_trip_ms);
-}
-
 CAF_TEST(a replica that is cut off serves eventual reads until the limit) {
   cluster x{led_from_the_east(1)};
   x.call(0, {"set", "k", "old"});
@@ -516,23 +500,14 @@ CAF_TEST(a leader is elected although a sync outlasts the election timeout) {
   }
 }
 
-CAF_TEST(a node knows while it reaches no leader that its peers reach) {
-  for (auto may_relay : {true, false}) {
-    cluster x{led_from_the_east(1)};
-    x.has_all_features = may_relay;
-    auto is_stranded = [&x] {
-      return !x.worker_of(2, "k").host->router().stranded().empty();
-    };
-    x.broken_lines = {{x.leader_of("k").value(), 2}};
-    x.run(2000);
-    CAF_CHECK_EQUAL(x.call(2, {"incr", "k"}).reply.has_value(), may_relay);
-    // No further request arrives.
-    x.run(30'000);
-    CAF_CHECK_EQUAL(is_stranded(), !may_relay);
-    x.broken_lines.clear();
-    x.run(2000);
-    CAF_CHECK(!is_stranded());
-  }
+CAF_TEST(a node is not stranded while it reaches its leader through a relay) {
+  cluster x{led_from_the_east(1)};
+  x.broken_lines = {{x.leader_of("k").value(), 2}};
+  x.run(2000);
+  CAF_CHECK(x.call(2, {"incr", "k"}).reply.has_value());
+  // No further request arrives.
+  x.run(30'000);
+  CAF_CHECK(x.worker_of(2, "k").host->router().stranded().empty());
 }
 
 CAF_TEST(a large value on a slow link causes no election and holds up nothing) {

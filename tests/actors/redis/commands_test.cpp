@@ -40,7 +40,7 @@ CAF_TEST(rows give the key positions) {
   CAF_CHECK_EQUAL(run("COMMAND GETKEYS MsEt a 1 b 2"), "*2 $1 a $1 b");
   CAF_CHECK_EQUAL(run("COMMAND GETKEYS EVAL s 1 a b"), "*1 $1 a");
   CAF_CHECK_EQUAL(run("COMMAND GETKEYS EVAL s 9 a"), "*1 $1 a");
-  CAF_CHECK_EQUAL(run("COMMAND INFO post del|same"), "*2 $-1 $-1");
+  CAF_CHECK_EQUAL(run("COMMAND INFO post object|encoding"), "*2 $-1 $-1");
 }
 
 CAF_TEST(commands on several keys combine their replies) {

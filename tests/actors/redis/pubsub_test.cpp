@@ -143,11 +143,11 @@ CAF_TEST(the slow log has the execution time without the waiting) {
 }
 
 CAF_TEST(internal commands are unknown to clients and scripts) {
-  for (std::string line :
-       {"object|encoding k", "del|same k v", "replace|same k none 0 0 v"})
+  for (std::string line : {"object|encoding k", "replace|same k none 0 0 v"})
     CAF_CHECK_EQUAL(run(line).substr(0, 12), "-ERR unknown");
   CAF_CHECK_EQUAL(
-    run(R"(EVAL "return redis.call('del|same', 'k', 'v') " 1 k)").substr(0, 12),
+    run(R"(EVAL "return redis.call('object|encoding', 'k') " 1 k)")
+      .substr(0, 12),
     "-ERR Unknown");
 }
 

@@ -29,8 +29,6 @@ struct autoscaler_fixture : test::node_fixture {
       return time;
     };
     flusher.figures = {{{"table_bytes", 10}, {"disk_free_bytes", 90}}};
-    for (auto& peer : node->cluster.peers)
-      peer.epoch_format = core::newest_epoch_format;
   }
   void start(bool with_program) {
     if (with_program)
@@ -110,24 +108,14 @@ CAF_TEST(every node tells what it has to do) {
   CAF_CHECK(keeper.proposals.empty());
 }
 
-CAF_TEST(one with a program offers itself once all can read that) {
-  node->cluster.peers[2].epoch_format = core::scaling_epoch_format - 1;
+CAF_TEST(one with a program offers itself) {
   start(true);
-  CAF_CHECK(keeper.proposals.empty());
-  CAF_CHECK(node->cluster.scaling()->why.find("n3 runs an older version")
-            != std::string::npos);
-  node->cluster.peers[2].epoch_format = core::scaling_epoch_format;
-  tick();
   CAF_CHECK(proposed<core::name_scaler>(0).who == node->me().id);
 }
 
 CAF_TEST(a node that is down is said to be and stops nobody who is named) {
-  node->cluster.peers[2].epoch_format = 0;
   node->cluster.peers[2].health = static_cast<uint8_t>(core::health::down);
   start(true);
-  CAF_CHECK(keeper.proposals.empty());
-  CAF_CHECK_EQUAL(node->cluster.scaling()->why,
-                  "member n3 is down: start it, or run 'covey remove n3'");
   core::scaling_duty duty;
   duty.who = node->me().id;
   adopt(duty);

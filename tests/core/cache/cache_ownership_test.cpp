@@ -84,7 +84,6 @@ CAF_TEST(a cache that clients shard is emptied only by a change of sharding) {
     return after(x, change);
   };
   auto first = cluster_with_cache(4);
-  first.version = format_of(feature::local_caches);
   first.members[1].is_cache_suspended = true;
   auto known = ownership(first, nullptr);
   auto local = with_sharding(first, cache_sharding::client);
@@ -170,7 +169,6 @@ CAF_TEST(an epoch keeps the size and the placements of a cache) {
   auto decoded = decode_epoch(encode(x)).value_or(cluster_with_cache(1));
   CAF_CHECK_EQUAL(decoded.keyspaces.front().cache_mb, 5U);
   CAF_CHECK_EQUAL(decoded.keyspaces.front().placements, 1U);
-  CAF_CHECK_EQUAL(format_of(x), cache_epoch_format);
 }
 
 CAF_TEST(a lease needs a voter of every majority and counts from the question) {

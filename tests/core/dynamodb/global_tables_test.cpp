@@ -188,11 +188,11 @@ CAF_TEST(a table moves with its replicas) {
                   "ResourceNotFoundException");
 }
 
-CAF_TEST(a table from before the upgrade stays in all regions) {
+CAF_TEST(a table that exists in all regions stays so) {
   ok("DeleteTable", items);
-  store.has_old_member = true;
+  auto own = std::exchange(who.region, "unknown");
   create("items");
-  store.has_old_member = false;
+  who.region = own;
   ok("UpdateTable", request("Create", {"west"}));
   CAF_CHECK(is_seen_in("north"));
   ok("UpdateTable", request("Delete", {"west"}));
@@ -308,8 +308,6 @@ CAF_TEST(invalid actions are refused) {
           "existing global table"},
        })
     CAF_CHECK(is_refused(update, text));
-  store.has_old_member = true;
-  CAF_CHECK(is_refused(request("Create", {"north"}), "upgrade them first"));
   CAF_CHECK_EQUAL(replicas_seen_in("east"), "west ACTIVE");
 }
 
@@ -414,23 +412,6 @@ CAF_TEST(a region has its own tags except those that configure the table) {
   CAF_CHECK_EQUAL(tags_seen_in("west"), "covey:stream-shards=2 team=b ");
   ok("UpdateTable", request("Delete", {"east"}));
   CAF_CHECK_EQUAL(tags_seen_in("west"), "covey:stream-shards=2 team=b ");
-}
-
-CAF_TEST(regions share their settings until the upgrade is finished) {
-  store.missing_feature = feature::replica_settings;
-  ok("UpdateTable", request("Create", {"west"}));
-  tag("team", "a");
-  CAF_CHECK_EQUAL(tags_seen_in("west"), "team=a ");
-  auto enable
-    = request_for("items", R"({"ContributorInsightsAction": "ENABLE"})");
-  CAF_CHECK(
-    message_of("UpdateContributorInsights", enable).find("upgrade finish")
-    != std::string::npos);
-  store.missing_feature.reset();
-  tag("team", "b");
-  ok("UpdateContributorInsights", enable);
-  CAF_CHECK_EQUAL(tags_seen_in("east"), "team=b ");
-  CAF_CHECK_EQUAL(tags_seen_in("west"), "team=a ");
 }
 
 CAF_TEST(only a valid name of a region is put into a command) {

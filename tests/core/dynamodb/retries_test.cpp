@@ -111,16 +111,6 @@ CAF_TEST(only the retry of a table creation succeeds again) {
   CAF_CHECK_EQUAL(send("CreateTable", request, 1), "ResourceInUseException");
 }
 
-CAF_TEST(a retry applies once across the end of an upgrade) {
-  for (const auto& [operation, body] : writes) {
-    recreate();
-    store.has_old_member = true;
-    send(operation, body, 1);
-    store.has_old_member = false;
-    CAF_CHECK_EQUAL(counts(operation, body, {2}), "1");
-  }
-}
-
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace dynamodb_retries_test

@@ -70,9 +70,6 @@ public:
   uint32_t catalog_changes() const override {
     return changes;
   }
-  bool may_use(covey::core::feature x) const override {
-    return !has_old_member && missing_feature != x;
-  }
   uint64_t recovery_era() const override {
     return era_of_recovery;
   }
@@ -139,8 +136,6 @@ public:
   bool is_shuffled = false;
   /// Null: there are no faults. It sees only the calls that reach a leader.
   std::function<fault(const calls&)> inject;
-  bool has_old_member = false;
-  std::optional<covey::core::feature> missing_feature;
   uint64_t era_of_recovery = 0;
   uint32_t round_trip_ms = 0;
   /// Set: the keyspace has one partition, and allows stale reads of this copy.

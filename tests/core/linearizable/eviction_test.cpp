@@ -139,7 +139,6 @@ CAF_TEST_FIXTURE_SCOPE(eviction_tests, fixture)
 
 CAF_TEST(the size is exact and within the limit under any commands) {
   std::mt19937 random{1};
-  context.may_split_strings = true;
   for (int i = 0; i < 2000; ++i) {
     auto key = std::to_string(random() % 300);
     std::string value(random() % 1000, 'v');

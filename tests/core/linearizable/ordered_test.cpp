@@ -172,12 +172,11 @@ CAF_TEST(splits reuse the labels that have been free for long) {
   merge(1);
   auto reload = [this] {
     now = decode_epoch(encode(now)).value_or(epoch{});
-    return format_of(now);
   };
   now.keyspaces.at(0).layout.targets_founded = slot_count - 5;
-  CAF_CHECK_EQUAL(reload(), transaction_epoch_format);
+  reload();
   merge(2);
-  CAF_CHECK_EQUAL(reload(), format_of(feature::reused_labels));
+  reload();
   key_list keys{"a", "c", "e", "g", "i"};
   for (const auto& key : keys)
     call({"set", key, key});
@@ -189,7 +188,7 @@ CAF_TEST(splits reuse the labels that have been free for long) {
   CAF_CHECK(range_of_partition(ks(), slot_count + 1)
             == (partition_bounds{1, 3}));
   CAF_CHECK(ks().layout.skipped_labels.empty());
-  CAF_CHECK_EQUAL(reload(), format_of(feature::reused_labels));
+  reload();
   CAF_CHECK(scan({}, false) == keys);
   merge(slot_count + 4);
   CAF_CHECK_EQUAL(call({"get", "i"}).text, "i");

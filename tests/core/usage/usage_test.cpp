@@ -460,12 +460,10 @@ CAF_TEST(a scan is fast only while a count is missing) {
   CAF_CHECK_EQUAL(work_per_s(8000, false, true), 1U);
 }
 
-CAF_TEST(an epoch needs the newest format only while it has a quota) {
+CAF_TEST(an epoch keeps a quota) {
   auto x = make_epoch(3);
   auto plain = epoch_hash(x);
-  CAF_CHECK_LESS(format_of(x), quota_epoch_format);
   x.keyspaces[1].quota = {10, 20};
-  CAF_CHECK_EQUAL(format_of(x), quota_epoch_format);
   CAF_CHECK_NOT_EQUAL(epoch_hash(x), plain);
   auto decoded = decode_epoch(encode(x)).value_or(make_epoch(3));
   CAF_CHECK(decoded.keyspaces[1].quota == x.keyspaces[1].quota);

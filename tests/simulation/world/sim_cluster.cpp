@@ -103,7 +103,6 @@ void sim_cluster::start(host n) {
   if (options_.reuses)
     node.context->members_before_reuse = 0;
   watch_membership(n);
-  node.context->cluster.version.current = core::newest_epoch_format;
   node.context->token_key = token_key();
   node.context->seed_hash = node.seed_hash;
   tell_who(n);
@@ -263,10 +262,6 @@ void sim_cluster::watch_membership(host n) {
     for (const auto& x : nodes_[n].children)
       if (x.name == "storage-shard/0")
         caf::anon_send(caf::actor_cast<row_keeper_actor>(x.actor), rows);
-  };
-  runtime::load_token_format(*nodes_[n].engine, context);
-  context.hooks.on_token_format = [keep](uint32_t format) {
-    keep(runtime::kept_token_format(format));
   };
   // They matter to disks that are lost.
   if (!options_.losses)

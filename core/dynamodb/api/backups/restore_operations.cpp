@@ -101,7 +101,7 @@ void handle_update_recovery(api_exchange& x, json_value request) {
       table.recoverable_since_ms = x.parts().data.date_ms();
   };
   auto edit = [&x, edit_replica](table_record& table) {
-    edit_in_region(table, x.who().region, x.parts().data, edit_replica);
+    edit_in_region(table, x.who().region, edit_replica);
   };
   auto apply = [&x, name, edit](bool) {
     alter_table(x, name, edit, recovery_describer(x, name));

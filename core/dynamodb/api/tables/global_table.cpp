@@ -185,13 +185,10 @@ table_record table_in_region(const table_record& table,
 }
 
 void edit_in_region(table_record& table, const std::string& region,
-                    const store& data,
                     const std::function<void(table_record&)>& edit) {
   auto global = decode_global_table(table.replicas);
   auto found = global.replicas.find(region);
-  // Release 0.5 would drop a replica's own settings.
-  if (found == global.replicas.end()
-      || (!found->second.own && !data.may_use(feature::replica_settings)))
+  if (found == global.replicas.end())
     return edit(table);
   auto local = table_in_region(table, region);
   edit(local);

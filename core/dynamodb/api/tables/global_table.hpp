@@ -35,7 +35,7 @@ struct table_replica {
   std::map<std::string, throughput_override> index_throughput{};
   /// Nothing: the region has the table's, as do regions without a replica. That
   /// holds for the first region and for replicas of release 0.5 until their
-  /// first change, and for all without `feature::replica_settings`.
+  /// first change.
   std::optional<regional_settings> own{};
 };
 
@@ -66,7 +66,6 @@ table_record table_in_region(const table_record& table,
                              const std::string& region);
 /// Applies an `edit` of tags, insights or recovery to that view of the table.
 void edit_in_region(table_record& table, const std::string& region,
-                    const store& data,
                     const std::function<void(table_record&)>& edit);
 
 /// Writes the members that a TableDescription has only for a global table. As

@@ -188,9 +188,6 @@ void apply_replica_update(table_record& table, const replica_update& update,
                           const std::string& region, const store& data) {
   if (update.actions.empty())
     return;
-  // Release 0.4 would drop the replicas when it next stores the record.
-  if (!data.may_use(feature::global_tables))
-    refuse("Global tables need release 0.5 on all nodes; upgrade them first");
   auto regions = data.regions();
   check_regions(update, region, regions);
   auto settings = decode_table_settings(table.settings);
@@ -214,8 +211,7 @@ void apply_replica_update(table_record& table, const replica_update& update,
   for (const auto& x : update.actions) {
     check_encryption(x.overrides.kms_key, data);
     apply_replica_action(global, x, table.schema);
-    if (x.what == replica_verb::create && !x.is_for_witness
-        && data.may_use(feature::replica_settings))
+    if (x.what == replica_verb::create && !x.is_for_witness)
       global.replicas[x.region].own.emplace();
   }
   auto is_global = global.has_replica_outside(region);

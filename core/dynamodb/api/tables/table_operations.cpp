@@ -109,10 +109,10 @@ void inspect_replica(api_exchange& x, const target& table,
 void change_replica(api_exchange& x, const target& table,
                     std::function<void(table_record&)> edit,
                     member_writer write) {
-  auto edit_replica = [&x, table,
-                       edit = std::move(edit)](table_record& record) {
-    edit_in_region(record, region_of(x, table, record), x.parts().data, edit);
-  };
+  auto edit_replica
+    = [&x, table, edit = std::move(edit)](table_record& record) {
+        edit_in_region(record, region_of(x, table, record), edit);
+      };
   change(x, table, std::move(edit_replica), std::move(write));
 }
 
@@ -339,9 +339,6 @@ void handle_update_insights(api_exchange& x, json_value request) {
   auto table = by_name(required_table_name(request));
   auto wanted = read_insights_update(request);
   auto edit = [&data = x.parts().data, wanted](table_record& record) {
-    if (wanted.mode && !data.may_use(feature::replica_settings))
-      refuse("Contributor insights need cluster version 0.6.0: an operator "
-             "must run `covey upgrade finish`");
     change_insights(record, wanted, data.date_ms());
   };
   change_replica(x, table, edit,

@@ -41,7 +41,6 @@ struct table_settings {
   /// As the client named it. Empty unless SSESpecification is enabled.
   std::string kms_key{};
   tag_map tags{};
-  /// Empty without `feature::replica_settings`.
   insights_map insights{};
 };
 

@@ -108,10 +108,8 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(access_tests, fixture)
 
-CAF_TEST(only an epoch with users needs the new format) {
+CAF_TEST(an epoch keeps its users) {
   CAF_CHECK_EQUAL(encode(without_users).substr(0, 1), "\x01");
-  CAF_CHECK_EQUAL(format_of(without_users), 1U);
-  CAF_CHECK_EQUAL(format_of(now), access_epoch_format);
   for (auto scaler : {uuid{}, uuid{1, 1}}) {
     now.scales.who = scaler;
     auto bytes = encode(now);
@@ -146,7 +144,7 @@ CAF_TEST(a change that would leave the policy unusable is refused) {
   refusal(x, "malformed password hash");
 }
 
-CAF_TEST(only access keys and grants on tables need their format) {
+CAF_TEST(an epoch keeps access keys and grants on tables) {
   auto original = encode(now);
   auto grant = change_of(verb::alter, "shop");
   auto revoke = grant;
@@ -158,14 +156,12 @@ CAF_TEST(only access keys and grants on tables need their format) {
        {std::pair{grant, revoke}, std::pair{key_for("shop", 'A'), drop}}) {
     auto id = now.id;
     CAF_REQUIRE_EQUAL(decide(add), "");
-    CAF_CHECK_EQUAL(format_of(now), dynamodb_epoch_format);
     auto bytes = encode(now);
     auto copy = decode_epoch(bytes);
     CAF_CHECK(copy && epoch_hash(*copy) == epoch_hash(now));
     for (size_t size = 0; size < bytes.size(); ++size)
       CAF_CHECK(!decode_epoch(bytes.substr(0, size)));
     CAF_REQUIRE_EQUAL(decide(undo), "");
-    CAF_CHECK_EQUAL(format_of(now), access_epoch_format);
     now.id = id;
     CAF_CHECK(encode(now) == original);
   }

@@ -184,20 +184,20 @@ private:
     if (dice == 0) {
       for (auto m : dead)
         ids.push_back(members[m].id);
-      if (ask(change_members{verb::remove, ids, now_.id}))
+      if (ask(change_members{verb::remove, ids}))
         dead.clear();
     } else if (dice < 3) {
       // Some of them may turn out to be dead.
       for (const auto& m : members)
         if (random_() % 2 == 0)
           ids.push_back(m.id);
-      while (!ids.empty() && !ask(change_members{verb::leave, ids, now_.id}))
+      while (!ids.empty() && !ask(change_members{verb::leave, ids}))
         ids.pop_back();
     } else {
       for (size_t i = 0; i < members.size(); ++i) {
         auto who = placed(members[random_() % members.size()]);
         who.name = "x" + std::to_string(last_id_);
-        if (ask(add_member{who, {}, newest_epoch_format, now_.id}))
+        if (ask(add_member{who, {}, newest_epoch_format, true}))
           ids.push_back(who.id);
       }
       ask(start_joins{ids});

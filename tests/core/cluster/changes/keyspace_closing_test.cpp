@@ -45,14 +45,12 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(keyspace_closing_tests, fixture)
 
-CAF_TEST(only the closing epoch needs the new format) {
+CAF_TEST(a keyspace gets its next instance when the closing ends) {
   auto instance = a().instance;
   CAF_REQUIRE(commits(empty_keyspace{"a", 1, false}));
   CAF_CHECK_EQUAL(a().instance, instance);
-  CAF_CHECK_EQUAL(format_of(now), closing_epoch_format);
   CAF_REQUIRE(commits(finish_closing{"a", now.id, 1}));
   CAF_CHECK_GREATER(a().instance, instance);
-  CAF_CHECK_EQUAL(format_of(now), linearizable_epoch_format);
 }
 
 CAF_TEST(the closing state is stored) {

@@ -42,13 +42,13 @@ epoch cluster_of(size_t n, uint32_t replicas = 3) {
   return result;
 }
 
-add_member waiting(const epoch& x, const member& who) {
-  return {who, {}, newest_epoch_format, x.id};
+add_member waiting(const member& who) {
+  return {who, {}, newest_epoch_format, true};
 }
 
 epoch admit(epoch x, size_t n) {
   for (size_t i = 0; i < n; ++i)
-    x = after(x, waiting(x, numbered(x.members.size())));
+    x = after(x, waiting(numbered(x.members.size())));
   return x;
 }
 
@@ -58,7 +58,7 @@ epoch doubling(size_t n, uint32_t replicas = 3) {
 
 epoch halving() {
   auto x = cluster_of(12);
-  return after(x, change_members{verb::leave, ids(6, 12), x.id});
+  return after(x, change_members{verb::leave, ids(6, 12)});
 }
 
 cluster_view view_of(const epoch& x) {
@@ -103,7 +103,6 @@ CAF_TEST(doubling moves half of the replicas and only to new members) {
   CAF_CHECK(moved > slot_count * 3 * 0.48 && moved < slot_count * 3 * 0.52);
   x = after(x, finish(x));
   CAF_CHECK(std::all_of(x.members.begin(), x.members.end(), votes));
-  CAF_CHECK_EQUAL(format_of(x), 1u);
 }
 
 CAF_TEST(a waiting member has no slots and goes without a change) {
@@ -129,7 +128,7 @@ CAF_TEST(a batch restarts without a joining member that died) {
     CAF_CHECK(contains(why(y, finish(x)), "different change"));
   }
   CAF_CHECK(restarted(after(x, replace_member{dead, numbered(12)}), 6));
-  auto none = after(x, change_members{verb::cancel, ids(6, 12), x.id});
+  auto none = after(x, change_members{verb::cancel, ids(6, 12)});
   CAF_CHECK(none.changes.empty());
 }
 
@@ -153,7 +152,7 @@ CAF_TEST(a batch yields as a whole to the removal of a member it waits for) {
 CAF_TEST(a batch that leaves too few members is refused as a whole) {
   auto x = cluster_of(5);
   CAF_CHECK(
-    contains(why(x, change_members{verb::leave, ids(2, 5), x.id}), "exceeds"));
+    contains(why(x, change_members{verb::leave, ids(2, 5)}), "exceeds"));
 }
 
 CAF_TEST(a batch never overflows a preference list) {
@@ -162,10 +161,10 @@ CAF_TEST(a batch never overflows a preference list) {
   const auto slots = view_of(x).keyspaces()[0].slots;
   CAF_CHECK(most_homes(*slots->before, *slots->after) <= ring::max_homes);
   x = cluster_of(32, 12);
-  CAF_CHECK(contains(why(x, change_members{verb::leave, ids(16, 32), x.id}),
+  CAF_CHECK(contains(why(x, change_members{verb::leave, ids(16, 32)}),
                      "too many replicas"));
   x = cluster_of(16, 16);
-  CAF_CHECK(contains(why(x, waiting(x, numbered(16))), "too many replicas"));
+  CAF_CHECK(contains(why(x, waiting(numbered(16))), "too many replicas"));
 }
 
 CAF_TEST(joining members of a batch are learners of partitions) {
@@ -182,21 +181,10 @@ CAF_TEST(joining members of a batch are learners of partitions) {
   CAF_CHECK_EQUAL(most_learners, 3u);
 }
 
-CAF_TEST(older nodes are never members of an epoch with batches) {
+CAF_TEST(an epoch keeps its batches) {
   auto plain = cluster_of(12);
-  auto held = after(plain, hold_joins{true, plain.id});
-  add_member old{numbered(99), {}, linearizable_epoch_format};
-  for (const auto& x : {admit(plain, 1), halving(), held}) {
-    CAF_CHECK_EQUAL(format_of(x), batch_epoch_format);
+  for (const auto& x : {admit(plain, 1), halving(), after(plain, hold_joins{})})
     CAF_CHECK_EQUAL(epoch_hash(decode_epoch(encode(x)).value()), epoch_hash(x));
-    CAF_CHECK(make_next(x, old).is_temporary);
-  }
-  // It is admitted after the request for a batch was checked.
-  auto mixed = after(plain, old);
-  for (const auto& change : std::vector<epoch_change>{
-         waiting(plain, numbered(12)), hold_joins{true, plain.id},
-         change_members{verb::leave, ids(6, 8), plain.id}})
-    CAF_CHECK(make_next(mixed, change).is_temporary);
 }
 
 CAF_TEST(a batch cannot be encoded as a queue of changes) {
@@ -252,13 +240,12 @@ CAF_TEST(a new member that stays down delays the others for a limited time) {
 
 CAF_TEST(joins do not start while they are held or another change runs) {
   auto x = admit(cluster_of(4), 2);
-  auto held = after(x, hold_joins{true, x.id});
+  auto held = after(x, hold_joins{true});
   for (const auto& y : {held, after(x, leave_member{numbered(0).id})}) {
     CAF_CHECK_EQUAL(gathering{y}.run(60'000), 0u);
     CAF_CHECK(contains(why(y, start_joins{ids(4, 6)}), "held"));
   }
-  CAF_CHECK_EQUAL(gathering{after(held, hold_joins{false, x.id})}.run(1100),
-                  2u);
+  CAF_CHECK_EQUAL(gathering{after(held, hold_joins{false})}.run(1100), 2u);
 }
 
 } // namespace member_batch_test

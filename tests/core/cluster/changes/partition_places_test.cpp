@@ -18,18 +18,17 @@ using namespace covey::core::test;
 namespace {
 
 using id_set = std::set<uint32_t>;
-using mode = set_balancing::mode;
 using outcome = end_split::outcome;
 
-placed_cluster three_nodes(uint32_t partitions, bool allows_places = true) {
+placed_cluster three_nodes(uint32_t partitions, bool has_places = true) {
   return {
-    {"a", "a", "a"}, make_linearizable("default", partitions), allows_places};
+    {"a", "a", "a"}, make_linearizable("default", partitions), has_places};
 }
 
-placed_cluster east_and_west(bool allows_places) {
+placed_cluster east_and_west(bool has_places) {
   return {{"east", "east", "west"},
           make_linearizable("default", 16, "east:2,west:1"),
-          allows_places};
+          has_places};
 }
 
 alter_keyspace alter_ttl(const std::string& name, uint64_t seconds) {
@@ -74,16 +73,12 @@ id_set concerned_by(placed_cluster& x, const epoch_change& change) {
 
 } // namespace
 
-CAF_TEST(a data centre with a majority leads once all members are upgraded) {
+CAF_TEST(a data centre with a majority leads once places are on) {
   auto x = east_and_west(false);
   CAF_CHECK(x.leaders()[2] > 0);
   CAF_CHECK(x.members(0).ranks.empty());
-  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::partition_places));
-  CAF_CHECK(!x.try_to_decide(move_partitions{x.now().id, {}}).empty());
-  x.allows_places = true;
   x.decide(move_partitions{x.now().id, {}});
   CAF_CHECK(x.leaders()[2] == 0U);
-  CAF_CHECK_EQUAL(format_of(x.now()), format_of(feature::partition_places));
   CAF_CHECK((partition_placement{x.view()}.target(x.ks(), 0).ranks
              == std::vector<uint8_t>{0, 0, 1}));
 }
@@ -200,7 +195,6 @@ CAF_TEST(a survey waits only for the epochs that concern a partition) {
 CAF_TEST(only new keyspaces get automatic stale reads) {
   CAF_CHECK(three_nodes(1).ks().stale_reads_ms == automatic_stale_reads);
   auto x = three_nodes(1, false);
-  x.allows_places = true;
   x.decide(empty_keyspace{"default", 1, false, true});
   CAF_CHECK_EQUAL(x.ks().stale_reads_ms, 0U);
   auto chosen = make_linearizable("chosen", 1);
@@ -212,15 +206,10 @@ CAF_TEST(only new keyspaces get automatic stale reads) {
   CAF_CHECK_EQUAL(x.ks().stale_reads_ms, automatic_stale_reads);
 }
 
-CAF_TEST(an older node joins only while places are off) {
-  add_member older{make_member("n200", "a"), {}, format_of(feature::quotas)};
+CAF_TEST(an epoch keeps that balancing is paused) {
   auto x = three_nodes(4);
-  x.decide(set_balancing{mode::pause});
+  x.decide(set_balancing{true});
   CAF_CHECK(decode_epoch(encode(x.now())).value().pauses_balancing);
-  CAF_CHECK(!x.try_to_decide(older).empty());
-  CAF_CHECK_EQUAL(concerned_by(x, set_balancing{mode::end}).size(), 4U);
-  x.decide(older);
-  CAF_CHECK_LESS(format_of(x.now()), format_of(feature::partition_places));
 }
 
 } // namespace partition_places_test

@@ -24,8 +24,7 @@ class placed_cluster {
 public:
   /// It has a member in each of `data_centres`, and founds the keyspace.
   placed_cluster(const std::vector<std::string>& data_centres,
-                 const keyspace& first, bool upgraded = true)
-    : allows_places(upgraded) {
+                 const keyspace& first, bool has_places = true) {
     epoch x;
     x.id = {1, 1};
     x.cluster = "test";
@@ -34,6 +33,13 @@ public:
     x.keyspaces = {first};
     view_ = std::make_shared<cluster_view>(std::make_shared<const epoch>(x));
     decide(found_keyspace{});
+    if (has_places)
+      return;
+    // As in the last epoch of a release before 0.5.0.
+    x = now();
+    x.keyspaces.front().places = {};
+    x.keyspaces.front().stale_reads_ms = 0;
+    view_ = std::make_shared<cluster_view>(std::make_shared<const epoch>(x));
   }
 
   const cluster_view& view() const {
@@ -60,7 +66,7 @@ public:
 
   /// Returns why the change is refused, or an empty string.
   std::string try_to_decide(const epoch_change& change) {
-    auto made = make_next(now(), change, allows_places);
+    auto made = make_next(now(), change);
     if (made.next)
       view_ = std::make_shared<cluster_view>(
         *view_, std::make_shared<const epoch>(std::move(*made.next)));
@@ -84,8 +90,6 @@ public:
     decide(begin_split{"default"});
     end_pending_split(end_split::outcome::publish);
   }
-
-  bool allows_places;
 
 private:
   static member next_member(const epoch& x, const std::string& data_centre) {

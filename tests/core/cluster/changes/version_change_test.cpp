@@ -5,7 +5,6 @@
 #include "covey/core/base/build.hpp"
 #include "covey/core/cluster/changes/version_change.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
-#include "covey/core/cluster/ring/feature_support.hpp"
 #include "covey/core/cluster/ring/releases.hpp"
 #include "covey/tests/core/epochs.hpp"
 
@@ -20,10 +19,11 @@ using covey::core::test::make_member;
 namespace {
 
 constexpr auto newest = newest_epoch_format;
+constexpr auto oldest = oldest_cluster_version;
 constexpr member_version created{true, newest, newest};
-constexpr member_version upgraded{true, newest, 0};
-constexpr member_version stopped{false, newest, 0};
-constexpr member_version old_release{true, 1, 0};
+constexpr member_version upgraded{true, newest, oldest};
+constexpr member_version stopped{false, newest, oldest};
+constexpr member_version old_release{true, oldest, oldest};
 constexpr member_version never_met{};
 
 raise_version finish_of(const epoch& x) {
@@ -51,10 +51,9 @@ CAF_TEST(a cluster is new only if every member has a new data directory) {
   CAF_CHECK(with(created, created) == newest);
   CAF_CHECK(with(created, {true, newest + 1, newest + 1}) == newest);
   CAF_CHECK(!with(created, never_met));
-  CAF_CHECK(with(created, upgraded) == 0U);
-  CAF_CHECK(with(never_met, old_release) == 0U);
+  CAF_CHECK(with(created, upgraded) == oldest);
   x.members[3].state = member_state::removed;
-  CAF_CHECK(with(created, never_met) == 0U);
+  CAF_CHECK(with(created, never_met) == oldest);
 }
 
 CAF_TEST(every current member must be connected and upgraded) {
@@ -75,28 +74,16 @@ CAF_TEST(every current member must be connected and upgraded) {
 }
 
 CAF_TEST(a join of an older node and a finish exclude each other) {
-  add_member older{make_member("n5"), {}, format_of(newest_reported_feature)};
+  add_member older{make_member("n5"), {}, oldest};
   auto joined = make_next(make_epoch(), older).next.value();
   CAF_CHECK(mentions(make_next(joined, finish_of(make_epoch())).error, "n5"));
   auto refused = make_next(finished(), older);
-  CAF_CHECK(!refused.next && !refused.is_temporary);
+  CAF_CHECK(!refused.next);
+  older.format = oldest - 1;
+  CAF_CHECK(!make_next(make_epoch(), older).next);
   CAF_CHECK_EQUAL(
     make_next(finished(), add_member{make_member("n5")}).next.value().version,
     newest);
-}
-
-CAF_TEST(only the cluster version allows a new feature) {
-  auto usable = [](const epoch& x, uint32_t reported) {
-    return features_where([&](feature wanted) {
-      auto support = support_of(wanted, x, 0, [reported](member_index) {
-        return reported;
-      });
-      return support.by_all() || support.by_majority();
-    });
-  };
-  CAF_CHECK(usable(make_epoch(), newest).has(feature::rows_in_runs));
-  CAF_CHECK(!usable(make_epoch(), newest).has(feature::cluster_version));
-  CAF_CHECK(usable(finished(), 0).has(feature::cluster_version));
 }
 
 CAF_TEST(the version is stored and hashed and an unknown one is rejected) {
@@ -105,7 +92,7 @@ CAF_TEST(the version is stored and hashed and an unknown one is rejected) {
   CAF_CHECK(decode_epoch(encode(x)).value().version == newest);
   CAF_CHECK(expand_delta(make_epoch(), encode_delta(make_epoch(), x))
             == encode(x));
-  for (auto other : {0U, format_of(newest_reported_feature), newest + 1}) {
+  for (auto other : {0U, oldest - 1, newest + 1}) {
     auto y = x;
     y.version = other;
     CAF_CHECK_NOT_EQUAL(epoch_hash(y), epoch_hash(x));
@@ -114,19 +101,15 @@ CAF_TEST(the version is stored and hashed and an unknown one is rejected) {
 }
 
 CAF_TEST(releases name the versions) {
-  CAF_CHECK_EQUAL(release_of(0), "0.5.0");
   CAF_CHECK_EQUAL(release_of(17), "0.6.0");
   CAF_CHECK_EQUAL(release_of(18), "0.7.0");
   CAF_CHECK(level_of_release(build_version) == newest);
   CAF_CHECK(level_of_release("0.6.12") == 17U);
-  CAF_CHECK(level_of_release("0.4.0") == 15U);
   for (const auto* name :
-       {"", "6", "0.6", "0.6.", "0.60.0", "0.6.0x", "99.0.0"})
+       {"", "0.5.0", "6", "0.6", "0.6.", "0.60.0", "0.6.0x", "99.0.0"})
     CAF_CHECK(!level_of_release(name));
   CAF_CHECK(irreversible_effects(newest, newest).empty());
-  CAF_CHECK_GREATER(irreversible_effects(0, newest).size(), 1U);
-  CAF_CHECK_LESS(irreversible_effects(17, newest).size(),
-                 irreversible_effects(0, newest).size());
+  CAF_CHECK_GREATER(irreversible_effects(oldest, newest).size(), 1U);
 }
 
 } // namespace version_change_test

@@ -76,7 +76,6 @@ CAF_TEST(who scales the cluster makes another format) {
   CAF_CHECK_EQUAL(encode(x).size(), plain.size() + 18);
   auto format = static_cast<int>(encode(x)[0]);
   CAF_CHECK_EQUAL(format, 2);
-  CAF_CHECK_EQUAL(format_of(x), scaling_epoch_format);
   std::vector<scaling_duty> all(4, x.scales);
   all[1].paused = true;
   all[2].failed = true;

@@ -38,16 +38,9 @@ struct fixture {
   /// The option "trial" is a number up to 9 for the policy siblings. It borrows
   /// members that such a keyspace does not store.
   fixture() {
-    keyspace_option trial{"trial",
-                          {option_values::kind::number, 0, 9},
-                          1,
-                          {},
-                          feature::preferred_leaders,
-                          "",
-                          "",
-                          100,
-                          "",
-                          "0"};
+    keyspace_option trial{
+      "trial", {option_values::kind::number, 0, 9}, 1, {}, "", "", 100, "",
+      "0"};
     trial.get = [](const keyspace& k, const option_values&) {
       return std::to_string(k.placements);
     };
@@ -115,13 +108,12 @@ bool mentions(const std::string& text, const char* words) {
 
 } // namespace
 
-CAF_TEST(keys are unique and tags ascend and need a release with the list) {
+CAF_TEST(keys are unique and tags ascend) {
   std::set<std::string> keys;
   uint32_t last = 0;
   for (const auto& option : keyspace_options()) {
     CAF_CHECK(keys.insert(option.key).second);
     CAF_CHECK(option.tag > last || (option.tag == 0 && last == 0));
-    CAF_CHECK(option.tag == 0 || option.needs >= feature::preferred_leaders);
     last = option.tag;
   }
 }
@@ -178,7 +170,6 @@ CAF_TEST_FIXTURE_SCOPE(region_options_tests, region_fixture)
 
 CAF_TEST(an explicit off is stored and allows no stale read) {
   CAF_CHECK_EQUAL(alter({{"stale-reads", "off"}}), "");
-  CAF_CHECK_EQUAL(format_of(now), format_of(feature::preferred_leaders));
   now = decode_epoch(encode(now)).value();
   CAF_CHECK_EQUAL(now.find_keyspace("jobs")->stale_reads_ms, no_stale_reads);
   CAF_CHECK_EQUAL(limit_ms(), 0U);
@@ -251,9 +242,7 @@ CAF_TEST(the list has the text of each value that is not the default) {
 CAF_TEST(a tagged option changes an epoch only while it is set) {
   auto bytes = encode(x);
   auto hash = epoch_hash(x);
-  CAF_CHECK_EQUAL(format_of(x), 1U);
   x.keyspaces[0].placements = 7;
-  CAF_CHECK_EQUAL(format_of(x), format_of(feature::preferred_leaders));
   CAF_CHECK_NOT_EQUAL(epoch_hash(x), hash);
   auto copy = decode_epoch(encode(x));
   CAF_CHECK(copy && copy->keyspaces[0].placements == 7);
@@ -293,7 +282,7 @@ CAF_TEST(a tagged option is altered and described and ends with its keyspace) {
   CAF_CHECK_EQUAL(make_next(next, change).error,
                   "keyspace carts: these settings already apply");
   auto removed = make_next(next, empty_keyspace{"carts", 1, true}).next.value();
-  CAF_CHECK_EQUAL(format_of(removed), format_of(feature::emptied_keyspaces));
+  CAF_CHECK_EQUAL(removed.find_keyspace("carts")->placements, 0U);
   table.back().rules.why_fixed = "it is fixed";
   CAF_CHECK_EQUAL(make_next(x, change).error, "keyspace carts: it is fixed");
 }

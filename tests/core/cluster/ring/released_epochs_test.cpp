@@ -8,7 +8,7 @@
 
 #include <algorithm>
 #include <fstream>
-#include <map>
+#include <set>
 #include <sstream>
 
 namespace released_epochs_test {
@@ -26,9 +26,9 @@ std::string from_hex(const std::string& hex) {
 
 } // namespace
 
-CAF_TEST(the epochs of all releases keep their bytes and hashes and formats) {
+CAF_TEST(the epochs of all releases keep their bytes and hashes) {
   std::ifstream file{COVEY_SOURCE_FOLDER "/tests/released/epochs.txt"};
-  std::map<std::string, uint32_t> formats;
+  std::set<std::string> releases;
   for (std::string line; std::getline(file, line);) {
     if (line.front() == '#')
       continue;
@@ -43,14 +43,9 @@ CAF_TEST(the epochs of all releases keep their bytes and hashes and formats) {
     CAF_CHECK(encode(*x) == bytes);
     if (hash != "-")
       CAF_CHECK_EQUAL(epoch_hash(*x), std::stoull(hash, nullptr, 16));
-    formats[release] = std::max(formats[release], format_of(*x));
+    releases.insert(release);
   }
-  CAF_CHECK_EQUAL(formats["6568954"], 1U);
-  CAF_CHECK_EQUAL(formats["056316c"], 2U);
-  CAF_CHECK_EQUAL(formats["71a5e4d"], 7U);
-  CAF_CHECK_EQUAL(formats["19a2068"], 15U);
-  CAF_CHECK_EQUAL(formats["8519a4f5"], 16U);
-  CAF_CHECK_EQUAL(formats["aa2b48a5"], 17U);
+  CAF_CHECK_EQUAL(releases.size(), 6U);
 }
 
 } // namespace released_epochs_test

@@ -314,10 +314,10 @@ CAF_TEST(an absent member gets no leader and the others share its load) {
 CAF_TEST(nothing moves while members change or when paused) {
   auto x = three_nodes(8);
   x.load_leader(0, 0.3);
-  x.decide(set_balancing{set_balancing::mode::pause});
+  x.decide(set_balancing{true});
   CAF_CHECK_EQUAL(x.run(3), 0U);
   CAF_CHECK(!x.plan.moves.empty());
-  x.decide(set_balancing{set_balancing::mode::resume});
+  x.decide(set_balancing{false});
   x.begin_join("a");
   CAF_CHECK_EQUAL(x.run(3), 0U);
   x.decide(cancel_change{x.view().change()->member});
@@ -400,7 +400,6 @@ CAF_TEST(an upgraded cluster gets an epoch only if that changes something) {
   balanced_cluster far{
     {"a", "a", "b"}, make_linearizable("default", 1, "a:2,b:1"), false};
   for (auto* x : {&even, &far}) {
-    x->allows_places = true;
     x->run(3);
     CAF_CHECK_EQUAL(x->now().id.number, x == &even ? 2U : 3U);
   }

@@ -128,8 +128,7 @@ public:
     if (machines.insert(id).second) {
       auto who = node(now->members.size());
       add_member admission{who};
-      if (gathers_joins)
-        admission.checked = now->id;
+      admission.is_batched = gathers_joins;
       if (decide(admission).empty()) {
         scalers.emplace_back(policy_);
         dead.push_back(false);

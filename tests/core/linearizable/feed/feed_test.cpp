@@ -221,7 +221,6 @@ CAF_TEST(reading resumes after any record) {
 }
 
 CAF_TEST(replaying the feed gives the keys after elections and expiry) {
-  context.may_split_strings = true;
   std::mt19937_64 random{1}; // NOLINT(cert-msc32-c,cert-msc51-cpp)
   std::map<std::string, std::string, std::less<>> copy;
   auto apply = [&](const feed_position&, const feed_record& x) {
@@ -578,7 +577,6 @@ CAF_TEST(epochs and logs store the settings) {
   CAF_CHECK(!make_next(first, change).next);
   ks.policy = conflict_policy::linearizable;
   auto on = make_next(first, change).next.value();
-  CAF_CHECK_EQUAL(format_of(on), feed_epoch_format);
   const auto& altered = on.keyspaces.front();
   CAF_CHECK(decode_epoch(encode(on)).value().keyspaces.front().feed
             == altered.feed);
@@ -589,10 +587,6 @@ CAF_TEST(epochs and logs store the settings) {
   test::memory_rows rows;
   rows.apply(effects);
   CAF_CHECK(read_settings(rows).feed == altered.feed);
-  // Older releases can read the epoch again.
-  change.feed = {feed_content::off, {}, {}};
-  CAF_CHECK_EQUAL(format_of(make_next(on, change).next.value()),
-                  linearizable_epoch_format);
   change.feed = {{}, {}, 5};
   CAF_CHECK(!make_next(first, change).next);
 }

@@ -17,11 +17,6 @@ using std::to_string;
 namespace {
 
 struct expiry_fixture : test::executor_fixture {
-  expiry_fixture() {
-    context.may_pack_collections = true;
-    context.may_expire_fields = true;
-  }
-
   /// Sets the fields with the numbers from `first` on.
   reply fill(size_t first, size_t count, uint64_t at_ms) {
     line words{"hsetex",         "h",      "pxat",
@@ -62,12 +57,6 @@ CAF_TEST(the stored form of a value is fixed) {
   call({"hset", "h", "f", marked});
   CAF_CHECK_EQUAL(call({"hget", "h", "f"}).text, marked);
   CAF_CHECK_EQUAL(first_number({"httl", "h", "fields", "1", "f"}), -1);
-}
-
-CAF_TEST(no time is stored before the upgrade is finished) {
-  context.may_expire_fields = false;
-  CAF_CHECK(fill(0, 1, context.now_ms + 1).is_error());
-  CAF_CHECK_EQUAL(data_rows(), 0U);
 }
 
 CAF_TEST(a command deletes few of many expired fields and hides the rest) {

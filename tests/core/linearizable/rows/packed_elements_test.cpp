@@ -16,10 +16,6 @@ using namespace covey::core;
 namespace {
 
 struct packing_fixture : test::executor_fixture {
-  packing_fixture() {
-    context.may_pack_collections = true;
-  }
-
   std::string head_row() const {
     return row_key::head(0, context.slot_for("h"), "h");
   }
@@ -60,19 +56,6 @@ CAF_TEST(a small hash is one row with a fixed format) {
   CAF_CHECK_EQUAL(stored.scanned_rows, 0U);
 }
 
-CAF_TEST(nothing is packed until every member can read it) {
-  context.may_pack_collections = false;
-  fill(3);
-  CAF_CHECK(head().value.empty());
-  CAF_CHECK_EQUAL(element_rows(), 3U);
-  context.may_pack_collections = true;
-  CAF_CHECK_EQUAL(fields().size(), 3U);
-  call({"hset", "h", "0", "w"});
-  CAF_CHECK(head().is_packed());
-  CAF_CHECK_EQUAL(element_rows(), 0U);
-  CAF_CHECK_EQUAL(fields().size(), 3U);
-}
-
 CAF_TEST(a hash keeps its expiry when it spills and is packed again) {
   fill(packed_elements::max_count);
   call({"pexpire", "h", "5000"});
@@ -105,9 +88,7 @@ CAF_TEST(a hash that spills and shrinks in one command leaks no rows) {
 }
 
 CAF_TEST(changes of a few large fields do not scan the hash again) {
-  context.may_pack_collections = false;
   call({"hset", "h", "a", std::string(2000, 'x'), "b", std::string(2000, 'x')});
-  context.may_pack_collections = true;
   call({"hset", "h", "c", "1"});
   commit();
   stored.scanned_rows = 0;

@@ -16,7 +16,6 @@ namespace {
 
 struct fixture : test::executor_fixture {
   fixture() {
-    context.may_split_strings = true;
     procedures = redis_data_procedures();
     procedures.add(row_procedure("rename", on_rows::rename));
     procedures.add(row_procedure("copy", on_rows::copy));
@@ -113,14 +112,6 @@ CAF_TEST(a partial write does not bring back an expired value) {
   call({"set", "k", std::string(20'000, 'x'), "px", "10"});
   context.now_ms += 10;
   CAF_CHECK_EQUAL(call({"append", "k", "new"}).number, 3);
-}
-
-CAF_TEST(strings stay whole until every member is upgraded) {
-  context.may_split_strings = false;
-  call({"setbit", "k", "800000", "1"});
-  call({"bitfield", "k", "set", "u8", "0", "1"});
-  commit();
-  CAF_CHECK_EQUAL(stored.count("d"), 1U);
 }
 
 CAF_TEST(pieces can be renamed and copied and read through a pin) {

@@ -195,7 +195,6 @@ CAF_TEST(epochs take one merge at a time and keep it) {
   auto copy = decode_epoch(encode(now)).value_or(epoch{});
   CAF_CHECK_EQUAL(encode(copy), encode(now));
   CAF_CHECK(has_partition(copy.keyspaces.at(0), 1));
-  CAF_CHECK_EQUAL(format_of(now), transaction_epoch_format);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -481,7 +481,6 @@ CAF_TEST(epochs store the ranges and never reuse an ID) {
   CAF_CHECK(group_ids(keyspace_now()) == (std::vector<uint32_t>{0, 8, 7, 9}));
   CAF_CHECK(range_of_partition(keyspace_now(), 8)
             == (partition_bounds{100, 9000}));
-  CAF_CHECK_EQUAL(format_of(now), split_epoch_format);
   for (const auto& wrong :
        {begin_split{"default", 7}, begin_split{"default", 3},
         begin_split{"default", 8, 100}, begin_split{"default", 0, 200},
