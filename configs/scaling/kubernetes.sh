@@ -55,9 +55,8 @@ is_member() {
   esac
 }
 
-# Pods 0 to $1 - 1 must be members, and pod $1 must not. Older releases do not list the members.
+# Pods 0 to $1 - 1 must be members, and pod $1 must not.
 check_members() {
-  [ -n "${COVEY_MEMBERS:-}" ] || return 0
   i=0
   while [ "$i" -lt "$1" ]; do
     is_member "$set_name-$i" ||
@@ -79,8 +78,6 @@ add() {
 retired() {
   # If four nodes remain, the pod to remove is covey-r1-4, even if it never joined.
   node=${COVEY_NODE:-$set_name-$COVEY_RACK_NODES}
-  [ -n "${COVEY_NODE:-}${COVEY_MEMBERS:-}" ] ||
-    fail "cannot tell whether $node is a member: upgrade coveyd, or remove the pod yourself"
   [ "$node" = "$set_name-$COVEY_RACK_NODES" ] ||
     fail "$node is not the last pod of $set_name, or a pod before it is not a member: remove it yourself"
   check_members "$COVEY_RACK_NODES"

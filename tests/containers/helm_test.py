@@ -131,7 +131,7 @@ class RenderTest(unittest.TestCase):
             ({"settings": {"redis": {"cluster-port": 7000}}}, [7000]),
             ({"settings": {"redis": {"cluster-port": 0}}}, []),
             ({"redis": {"enabled": False}}, []),
-            # Values of 0.5.0 that leave no room for the port.
+            # Values that leave no room for the port.
             ({"redis": {"port": 60000}}, []),
             ({"memcached": {"enabled": True, "port": 17379}}, []),
             ({"settings": {"redis": {"sentinel-port": 17379}}}, []),
@@ -143,8 +143,10 @@ class RenderTest(unittest.TestCase):
             for ports, key in (published, "port"), (opened, "containerPort"):
                 found = [x[key] for x in ports if x["name"] == "redis-cluster"]
                 self.assertEqual(found, expected, values)
-        # The image of 0.5.0 would refuse to start.
-        self.assertNotRegex(json.dumps(node_container({})), "(?i)cluster.port")
+
+    def test_the_nodes_migrate_old_data_only_on_request(self) -> None:
+        self.assertIn("--migrate", node_container({"upgrade": {"migrate": True}})["args"])
+        self.assertNotIn("--migrate", node_container({}).get("args", []))
 
     def test_an_archiver_with_a_service_account_needs_no_access_key(self) -> None:
         text = json.dumps(render({"archiver": ARCHIVER | {"serviceAccount": "with-role"}}))

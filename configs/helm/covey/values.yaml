@@ -56,7 +56,7 @@ settings:
 redis:
   enabled: true
   # For standalone clients. Redis Cluster clients use this port plus 11000, which is 17379.
-  # `settings.redis.cluster-port` chooses another port, or none with 0. Version 0.5.0 refuses that setting.
+  # `settings.redis.cluster-port` chooses another port, or none with 0.
   port: 6379
 
 # To enable one of the next two ports on a running cluster, add its keyspace with `description` or
@@ -225,6 +225,9 @@ upgrade:
   # How long that job waits until all members are up and run the version. Keep Helm's --timeout,
   # which is five minutes by default, at least a minute longer.
   waitSeconds: 240
+  # Starts the nodes with --migrate, to open data whose cluster version is below 0.6.0. That cannot
+  # be undone, and all nodes must stop first. Set it to false again once they are ready.
+  migrate: false
 
 autoscaler:
   # Lets the nodes resize the StatefulSet and delete the claims of retired pods.

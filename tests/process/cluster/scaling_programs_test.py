@@ -124,7 +124,7 @@ class ScalingProgramsTest(unittest.TestCase):
     def test_the_pod_and_volume_of_a_member_are_never_deleted(self) -> None:
         self.stand_in("kubectl", "3")
         never_joined = RETIRED | {"COVEY_NODE": "", "COVEY_RACK_NODES": "2"}
-        # A gap, a last pod that is leaving, names that are not the pods', an older coveyd.
+        # A gap, a last pod that is leaving, names that are not the pods', no members.
         for members in "covey-r1-0,covey-r1-2", "covey-r1-0,covey-r1-1,covey-r1-2", "a,b", "":
             told = never_joined | {"COVEY_MEMBERS": members}
             self.assertEqual(self.call("kubernetes.sh", told), (1, []), members)

@@ -17,10 +17,7 @@ redis-cluster: {{ . }}
 {{- end }}
 {{- end }}
 
-{{/*
-The port for Redis Cluster clients, or 0. This repeats coveyd's default instead of passing a setting,
-because version 0.5.0 refuses that setting, and its image must still start after a rollback.
-*/}}
+{{/* The port for Redis Cluster clients, or 0. This repeats coveyd's default, because the Services must list the port. */}}
 {{- define "covey.redisClusterPort" -}}
 {{- $settings := .Values.settings.redis | default dict }}
 {{- $port := add .Values.redis.port 11000 }}

@@ -37,6 +37,9 @@ COVEYD_{{ join "_" . | replace "-" "_" | upper }}
 
 {{/* A variable cannot spell every name, so keyspaces are flags. `default` uses variables, which patches of the plain manifests override. */}}
 {{- define "covey.flags" -}}
+{{- if (.Values.upgrade | default dict).migrate }}
+- --migrate
+{{- end }}
 {{- range $name, $settings := omit (include "covey.keyspaces" . | fromJson) "default" }}
 {{- range $key, $value := $settings }}
 - {{ printf "--keyspaces.%s.%s=%s" $name $key (include "covey.text" $value) | quote }}
