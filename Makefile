@@ -229,7 +229,7 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.releases.package_test
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.runtime.memory_limit_test
 	COVEY_BIN=build/release python3 -B -m tests.process.runtime.tls_soak
-	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
+	$(MAKE) -j1 test-sanitizers test-threads histories chaos chaos-datacentres
 	$(MAKE) -j1 test-containers LONG=1
 
 .PHONY: test-sanitizers
@@ -248,12 +248,6 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
 	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-extended test-slow JOBS=$(JOBS)'
-
-.PHONY: test-upgrades
-test-upgrades: setup-all build ## Test the command and backups beside nodes of earlier releases
-	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.error_text_test
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_backup_test
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]

@@ -1,9 +1,8 @@
 """The programs of released versions, built from git history and cached.
 
-COVEY_RELEASES          commits separated by commas, or "all"; default: the newest
 COVEY_RELEASE_PROGRAMS  a folder with COMMIT/coveyd and COMMIT/covey, plain or .xz, to use instead
 
-`python3 -m tests.harness.releases` fills the cache.
+`python3 -m tests.harness.releases` puts the last release into the cache.
 """
 
 import fcntl
@@ -21,20 +20,12 @@ from tests.harness.programs import COVEYD, ROOT, run_program
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
 RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068", "8519a4f5", "aa2b48a5"]
-# Later releases compile many sources at once, but only in a release build. That saves more time
-# than optimizing costs.
-WITH_SMALL_UNITS = RELEASES[:4]
 LAST_VERSION = "0.6.0"
 PROGRAMS = "coveyd", "covey"
 
 
 class NotInHistory(Exception):
     """A shallow clone, or a source archive."""
-
-
-def selected() -> list[str]:
-    wanted = os.environ.get("COVEY_RELEASES") or RELEASES[-1]
-    return RELEASES if wanted == "all" else wanted.split(",")
 
 
 def current_version() -> str:
@@ -51,20 +42,14 @@ def extract(commit: str, source: Path) -> None:
             f"{commit}/coveyd and {commit}/covey"
         )
     subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
-    # The first two releases log an atomic, which does not compile with the fmt of Debian 13.
-    for file in source.glob("actors/**/supervisor.cpp"):
-        text = file.read_text()
-        file.write_text(text.replace("counters.inflight);", "counters.inflight.load());"))
 
 
 def compile_into(folder: Path, commit: str) -> None:
-    """Uses the settings that compile fastest, because that takes far longer than the test."""
+    """Only a release build compiles many sources at once, which makes it the fastest."""
     with tempfile.TemporaryDirectory(dir=CACHE) as temporary:
         source = Path(temporary)
         extract(commit, source)
-        options = ["-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0 -w", "-DBUILD_TESTING=OFF"]
-        if commit not in WITH_SMALL_UNITS:
-            options = ["-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_CXX_FLAGS=-w", "-DBUILD_TESTING=OFF"]
+        options = ["-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_CXX_FLAGS=-w", "-DBUILD_TESTING=OFF"]
         options += [f"-DCMAKE_RUNTIME_OUTPUT_DIRECTORY={source}/bin", "-DCMAKE_EXE_LINKER_FLAGS=-s"]
         subprocess.run(["cmake", "-GNinja", "-Bbuild", *options], cwd=source, check=True)
         jobs = f"-j{len(os.sched_getaffinity(0))}"
@@ -103,8 +88,7 @@ def install(commit: str, target: Path) -> None:
 
 if __name__ == "__main__":
     try:
-        for release in selected():
-            print(f"release {release}: {locate(release)}")
+        print(f"release {RELEASES[-1]}: {locate(RELEASES[-1])}")
     except NotInHistory as missing:
         print(missing, file=sys.stderr)
         sys.exit(skips.exit_code_of_skip())

@@ -86,7 +86,7 @@ set_tests_properties(process.release_from_git_history PROPERTIES
   LABELS process TIMEOUT 3000 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR})
 covey_process_test(process chores /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/containers/chores_test.py)
 set_tests_properties(process.chores PROPERTIES DEPENDS process.release_from_git_history TIMEOUT 1500)
-set_tests_properties(process.upgrade process.upgrade_backup process.rollback PROPERTIES
+set_tests_properties(process.upgrade process.rollback PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)

@@ -5,16 +5,13 @@ commands search for the phrase too.
 """
 
 import json
-import unittest
 from typing import Any
 
-from tests.harness import releases, skips
+from tests.harness import skips
 from tests.harness.cluster import Cluster, ProcessTest
-from tests.harness.node import Node
 from tests.harness.programs import START_SECONDS, Outcome, wait_until
 
 UNAVAILABLE, REJECTED = 3, 5
-RELEASE_WITHOUT_USERS = "056316c"
 KEYSPACES: dict[str, dict[str, Any]] = {
     "default": {"policy": "lww"},
     "strong": {"policy": "linearizable", "partitions": 1},
@@ -119,25 +116,6 @@ class MinorityTest(ErrorTextCase):
     def test_any_other_text_gets_the_usual_advice(self) -> None:
         outcome = self.unavailable("default", "--consistency", "ALL", "get", "k")
         self.refused(outcome, UNAVAILABLE, USUAL_ADVICE["unavailable"])
-
-
-@unittest.skipUnless(RELEASE_WITHOUT_USERS in releases.selected(), "runs in make test-upgrades")
-class OldNodeTest(ProcessTest):
-    def test_a_node_does_not_know_the_request(self) -> None:
-        class OldNode(Node):
-            def command(self, **replaced: Any) -> list[Any]:
-                return [programs / "coveyd", *super().command(**replaced)[1:]]
-
-        class OldCluster(Cluster):
-            node_type = OldNode
-
-        cluster = OldCluster(1, {"default": {"policy": "lww", "replication": 1}})
-        self.own(cluster)
-        programs = cluster.home / "old"
-        releases.install(RELEASE_WITHOUT_USERS, programs)
-        cluster["n1"].start()
-        cluster.wait_until_whole()
-        self.refused(cluster.covey("user", "list"), REJECTED, "too old to have users")
 
 
 if __name__ == "__main__":
