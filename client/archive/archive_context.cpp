@@ -93,12 +93,9 @@ wire::StatusReply archive_context::describe() {
       - std::max(sent_ms,
                  std::min(cluster_ms, static_cast<int64_t>(wall_clock_ms())));
   choose_clock(std::abs(lead_ms) > tolerance_ms ? lead_ms : 0);
-  if (!status.has_cluster_id())
-    throw tool_error{
-      "continuous backup needs release 0.5.0; upgrade all nodes"};
   if (cluster_id_ != 0 && cluster_id_ != status.cluster_id())
     refuse_location(location);
-  own_id_ = status.has_backup() ? status.cluster_id() : 0;
+  own_id_ = status.cluster_id();
   return status;
 }
 

@@ -74,7 +74,7 @@ private:
 
   /// That of the location's owner.
   std::atomic<uint64_t> cluster_id_{0};
-  /// That of the nodes, once their upgrade is finished.
+  /// That of the nodes, or 0 if they have none yet.
   std::atomic<uint64_t> own_id_{0};
   /// From the steady clock.
   std::atomic<std::chrono::microseconds> offset_{};

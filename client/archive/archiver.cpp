@@ -146,16 +146,6 @@ void archiver::announce() {
   auto now_ms = context_.now_ms();
   auto interval_ms = 1000 * opts_.interval_s;
   auto all = keyspaces();
-  uint64_t latest_ms = 0;
-  for (const auto& [name, x] : all)
-    latest_ms = std::max(latest_ms, x.points->state().point_ms);
-  context_.problems.attempt("the clock", [&] {
-    if (latest_ms > now_ms + point_grace_ms
-        && !description_.newest().is_checked)
-      throw tool_error{"a wrong clock has dated the newest points in the "
-                       "future, so --at cannot select them; correct the "
-                       "clocks, and run 'covey upgrade finish'"};
-  });
   wire::BackupRecord::Points next;
   next.set_problem(context_.problems.first());
   next.set_location(description_.newest().point.location_id);

@@ -119,12 +119,10 @@ void backup_location::write_text(const std::string& name,
 }
 
 part_target backup_location::target(const backup_manifest& backup,
-                                    std::string folder, std::string stem,
-                                    const wire::KeyspaceStatus& ks) const {
+                                    std::string folder,
+                                    std::string stem) const {
   return {*store_, std::move(folder), std::move(stem),
-          backup.is_checked     ? row_format::compressed
-          : is_linearizable(ks) ? row_format::with_parts
-                                : row_format::plain,
+          backup.is_checked ? row_format::compressed : row_format::with_parts,
           !password_.empty()};
 }
 

@@ -21,7 +21,7 @@ public:
   }
   /// For the files of one keyspace of `backup`.
   part_target target(const backup_manifest& backup, std::string folder,
-                     std::string stem, const wire::KeyspaceStatus& ks) const;
+                     std::string stem) const;
 
   /// The manifest in the object `name`, which must have this `id`.
   backup_manifest read(const std::string& name, const std::string& id);

@@ -35,7 +35,7 @@ void add_description(const backup_arguments& opts, client& kv,
 
 wire::StatusReply describe_with_id(const common_arguments& opts, client& kv) {
   auto status = checked_reply(kv.describe(opts.request));
-  if (!status.has_cluster_id() || status.cluster_id() != 0)
+  if (status.cluster_id() != 0)
     return status;
   wire::StatusRequest request;
   request.set_basic(true);
@@ -93,8 +93,7 @@ void check_owner(const backup_location& location, const backup_manifest& owner,
   next.cluster = status.cluster();
   next.only = only;
   // The owner's ID is never 1, and the owner has not forgotten its ID.
-  next.point.cluster_id
-    = status.has_cluster_id() ? std::max<uint64_t>(status.cluster_id(), 1) : 0;
+  next.point.cluster_id = std::max<uint64_t>(status.cluster_id(), 1);
   if (auto why = owner.id.empty() ? "" : other_source(owner, next);
       !why.empty())
     throw tool_error{"'" + location.store().path_of() + "' contains backups of "

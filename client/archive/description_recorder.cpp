@@ -64,14 +64,13 @@ void description_recorder::record(
         && (newest_.find(name) == nullptr
             || std::count(was_new.begin(), was_new.end(), name) != 0))
       point.new_keyspaces.push_back(name);
-  next.is_checked = status.has_backup();
+  next.is_checked = true;
   point.is_secondary = is_secondary;
   auto now_ms = context_.now_ms();
-  auto has_gone_back
-    = next.is_checked && now_ms + point_grace_ms < newest_.time_ms;
+  auto has_gone_back = now_ms + point_grace_ms < newest_.time_ms;
   if (status.epoch_number() + 1 <= described_epoch_ && !has_gone_back
       && point.new_keyspaces == was_new && is_secondary == old.is_secondary
-      && next.is_checked == newest_.is_checked)
+      && newest_.is_checked)
     return;
   described_epoch_ = 0;
   add_description(opts_, context_.kv, status, next);
@@ -80,10 +79,9 @@ void description_recorder::record(
   point.keep_s = opts_.keep_s != 0 ? opts_.keep_s
                  : old.keep_s != 0 ? old.keep_s
                                    : default_keep_s;
-  if (next.is_checked)
-    point.location_id = old.location_id != 0
-                          ? old.location_id
-                          : context_.kv.new_request_id().high | 1;
+  point.location_id = old.location_id != 0
+                        ? old.location_id
+                        : context_.kv.new_request_id().high | 1;
   point.number = old.number + 1;
   point.run = has_gone_back ? point.number : old.run;
   next.time_ms = has_gone_back ? now_ms : std::max(now_ms, newest_.time_ms + 1);

@@ -67,10 +67,7 @@ void point_loader::send_pieces() {
 void point_loader::add_piece(backup_row row) {
   if (!row.begins_key() || piece_bytes_ > max_waiting_piece_bytes)
     send_pieces();
-  auto place = place_of(row.slot, row.key);
-  if (!takes_patches_)
-    refused_.insert(place);
-  if (refused_.count(place) != 0)
+  if (refused_.count(place_of(row.slot, row.key)) != 0)
     return;
   piece_bytes_ += row.key.size() + row.record.size();
   pieces_.push_back(std::move(row));

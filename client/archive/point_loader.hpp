@@ -12,12 +12,10 @@ namespace covey::client {
 /// Failures throw `tool_error`.
 class point_loader {
 public:
-  /// `how` names the keyspace, and has its token. Unless it `takes_patches`,
-  /// every patch counts as refused.
+  /// `how` names the keyspace, and has its token.
   point_loader(client& kv, request_options how, size_t in_flight,
-               const point_series& series, bool takes_patches)
-    : kv_(kv), how_(std::move(how)), in_flight_(in_flight), series_(series),
-      takes_patches_(takes_patches) {}
+               const point_series& series)
+    : kv_(kv), how_(std::move(how)), in_flight_(in_flight), series_(series) {}
 
   /// Throws unless the chain can be read to its end. A chain without a base
   /// must also have the number of keys that the cluster had.
@@ -45,7 +43,6 @@ private:
   request_options how_;
   size_t in_flight_;
   const point_series& series_;
-  bool takes_patches_;
   std::vector<backup_row> pieces_;
   size_t piece_bytes_ = 0;
   /// Their places.

@@ -55,7 +55,8 @@ bool follows_recent_run(const point_series& series, uint64_t number,
 
 void merge_point(const point_series& series, uint64_t number) {
   auto point = series.find(number, point_form::original);
-  if (!point || series.find(number, point_form::merged))
+  // A merged point has the format of its last point, and 4 is not written.
+  if (!point || !point->is_checked || series.find(number, point_form::merged))
     return;
   constexpr auto wide = points_per_merge * points_per_merge;
   auto base = std::max({number - (number % wide == 0 ? wide : points_per_merge),
@@ -69,6 +70,9 @@ void renew_full_point(const point_series& series, uint64_t period_ms) {
   if (number == 0)
     return;
   auto newest = series.read(number);
+  // Format 4 is not written, so the renewal waits for the next point.
+  if (!newest.is_checked)
+    return;
   auto full = series.full_up_to(number);
   // A new chain does not count, because only this form lets points expire.
   auto full_ms = full != 0 ? series.read(full, point_form::full).time_ms

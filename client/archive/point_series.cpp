@@ -159,8 +159,7 @@ void point_series::write(backup_manifest& x, point_form form,
   auto may_be_stored = false;
   try {
     if (write_files)
-      x.keyspaces = {write_files(
-        location_.target(x, x.folder, stem, x.keyspaces.front().settings))};
+      x.keyspaces = {write_files(location_.target(x, x.folder, stem))};
     may_be_stored = true;
     location_.write(x.id + ".json", x);
   } catch (const tool_error& error) {

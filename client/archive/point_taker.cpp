@@ -94,7 +94,7 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
   backup_manifest result;
   result.cluster = status.cluster();
   result.keyspaces.emplace_back().settings = *ks;
-  result.is_checked = status.has_backup();
+  result.is_checked = true;
   auto& point = result.point = newest_.point;
   point.base = point.number++;
   point.base_ms = newest_.time_ms;
@@ -107,8 +107,6 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
   } else {
     result.keyspaces.front().keys = old->keys;
   }
-  if (!result.is_checked)
-    return result;
   const auto& opts = context_.opts;
   point.cluster_id = status.cluster_id();
   point.is_manual = !opts.follows;
@@ -127,8 +125,8 @@ void point_taker::set_time(backup_manifest& next, uint64_t time_ms) const {
                       : has_lost_points_  ? newest_.time_ms
                                          : current_ms_ + newest_.point.grace_ms;
   // A restore searches each run of points by time.
-  auto known_ms = std::max(newest_.time_ms, next.is_checked ? current_ms_ : 0);
-  if (next.is_checked && time_ms + gap_margin_ms < known_ms)
+  auto known_ms = std::max(newest_.time_ms, current_ms_);
+  if (time_ms + gap_margin_ms < known_ms)
     point.run = point.number;
   else
     time_ms = std::max(time_ms, known_ms + 1);

@@ -155,12 +155,11 @@ bool write_table_backup(backup_location& location, const std::string& keyspace,
   manifest.only = keyspace;
   manifest.point = {};
   manifest.is_checked = false;
-  manifest.min_format = 0;
   auto& ks = manifest.keyspaces.front();
   beat();
   location.store().remove_all(manifest.id);
-  part_writer out{location.target(manifest, manifest.id,
-                                  network::generate_password(), ks.settings)};
+  part_writer out{
+    location.target(manifest, manifest.id, network::generate_password())};
   from.for_each_item([&](const backup_row& row, const std::string& value) {
     count(row, value);
     out.add(row);

@@ -9,6 +9,7 @@
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/retries.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/saved_description.hpp"
@@ -106,36 +107,23 @@ void standby::refresh() {
       || !description_.point.new_keyspaces.empty())
     read_description();
   status_ = checked_reply(kv_.describe(opts_.request));
+  // A new cluster of 0.6.0 stores no marks until it has decided its version.
+  for (retry_schedule retries; !status_.has_backup() && retries.pause();)
+    status_ = checked_reply(kv_.describe(opts_.request));
+  if (!status_.has_backup())
+    throw tool_error{"the standby has no cluster version yet; start all its "
+                     "members, and check 'covey upgrade status'"};
   note_cluster_clock(status_);
-  poll_.has_marks = status_.has_backup();
   if (poll_.cluster_id != 0 && status_.cluster_id() == poll_.cluster_id)
     throw tool_error{"this is the cluster that writes the archive; give a "
                      "node of the standby with --node",
                      kind::usage};
-  if (!status_.has_cluster_id())
-    throw tool_error{"a standby needs release 0.5.0; upgrade its nodes",
-                     kind::usage};
 }
 
 void standby::check_source() {
-  auto is_followed = false;
-  auto has_note = false;
-  for (const auto& here : status_.keyspaces()) {
-    if (opts_.keyspace_given && here.name() != opts_.request.keyspace)
-      continue;
-    if (poll_.has_marks) {
+  for (const auto& here : status_.keyspaces())
+    if (!opts_.keyspace_given || here.name() == opts_.request.keyspace)
       check_standby_source(opts_, kv_, here, poll_.cluster_id);
-    } else if (here.standby() > 1 && (here.standby() & promotion_flag) == 0) {
-      is_followed = true;
-      has_note = has_note || has_standby_note(location_.store(), here);
-    }
-  }
-  if (is_followed && !has_note && opts_.promotes)
-    throw tool_error{"the standby has not followed '"
-                       + location_.store().path_of()
-                       + "'; check the location, or discard the standby's "
-                         "data with 'covey keyspace alter NAME --standby 1'",
-                     tool_error::kind::usage};
 }
 
 bool standby::is_superseded() const {
@@ -223,7 +211,7 @@ int standby::claim_keyspaces() {
   if (!wanted.empty())
     for_all_keyspaces([this](const std::string& name, followed_points& x) {
       if (!x.is_claimed)
-        x.keyspace.claim(description_.find(name)->settings, poll_.has_marks);
+        x.keyspace.claim(description_.find(name)->settings);
       x.is_claimed = true;
     });
   return exits::done;

@@ -3,6 +3,7 @@
 #include "covey/client/archive/point_chain.hpp"
 #include "covey/client/archive/point_loader.hpp"
 #include "covey/client/archive/point_times.hpp"
+#include "covey/client/backup/restore_note.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/retries.hpp"
@@ -15,11 +16,6 @@ namespace {
 
 /// The other polls only look for the next number, which may have expired.
 constexpr uint32_t polls_per_listing = 12;
-
-restore_note standby_note(object_store& store, const std::string& keyspace,
-                          uint32_t token) {
-  return {store, "standbys/" + keyspace + '-' + std::to_string(token)};
-}
 
 /// An operator sets 1 to discard the keyspace's data.
 bool is_follower_token(uint32_t token) {
@@ -47,10 +43,6 @@ void check_standby_source(const restore_arguments& opts, client& kv,
       tool_error::kind::usage};
 }
 
-bool has_standby_note(object_store& store, const wire::KeyspaceStatus& here) {
-  return !standby_note(store, here.name(), here.standby()).read().empty();
-}
-
 standby_keyspace::standby_keyspace(const restore_arguments& opts, client& kv,
                                    backup_location& location,
                                    const wire::KeyspaceStatus& here,
@@ -62,19 +54,11 @@ standby_keyspace::standby_keyspace(const restore_arguments& opts, client& kv,
   how_.standby = token;
 }
 
-void standby_keyspace::claim(const wire::KeyspaceStatus& saved,
-                             bool has_marks) {
-  has_marks_ = has_marks;
-  auto old = note_of(settings_.standby());
-  auto is_marked = has_marks && marks_.read().position;
+void standby_keyspace::claim(const wire::KeyspaceStatus& saved) {
+  auto is_marked = marks_.read().position.has_value();
   // These marks are from before the keyspace last had clients.
   if (is_marked && !is_follower_token(settings_.standby()))
     marks_.write(std::nullopt, settings_.standby());
-  if (!has_marks) {
-    position_ = parse_position(old.read());
-    position_.is_partial = true;
-    save_position();
-  }
   auto request = request_with(token());
   // This saves the promotion one change for each keyspace.
   if (opts_.promotes && saved.has_feed())
@@ -82,29 +66,19 @@ void standby_keyspace::claim(const wire::KeyspaceStatus& saved,
   send(request);
   if (is_marked || !is_follower_token(settings_.standby()))
     return;
-  // The earlier follower may have gone on until now.
+  // The note is read only now, because its writer may have gone on until now.
+  restore_note old{series_.store(), "standbys/" + how_.keyspace + '-'
+                                      + std::to_string(settings_.standby())};
   position_ = parse_position(old.read());
   is_from_note_ = position_.number != 0;
-  if (has_marks && is_from_note_)
-    read_position({true, 0, {}});
-  else if (!has_marks)
-    save_position();
-  if (!has_marks || position_.number != 0)
+  if (is_from_note_)
+    read_position({});
+  if (position_.number != 0)
     old.remove();
 }
 
 void standby_keyspace::save_position() {
-  if (has_marks_)
-    return marks_.write(position_, token());
-  is_from_note_ = true;
-  try {
-    note_of(token()).write(to_text(position_));
-  } catch (const tool_error&) {
-    // A full bucket or a read-only key must not prevent a promotion.
-    if (!opts_.promotes)
-      throw;
-    note_of(token()).remove();
-  }
+  marks_.write(position_, token());
 }
 
 bool standby_keyspace::has_keys_of_point(std::optional<uint64_t> keys) const {
@@ -134,9 +108,6 @@ bool standby_keyspace::lacks_leaderless_keys() const {
 }
 
 void standby_keyspace::read_position(const standby_poll& poll) {
-  has_marks_ = has_marks_ || poll.has_marks;
-  if (!has_marks_)
-    return;
   auto stored = marks_.read();
   // A removed leaderless keyspace of this name may have left its mark.
   if (!has_data_)
@@ -147,7 +118,6 @@ void standby_keyspace::read_position(const standby_poll& poll) {
     position_.cluster_id = poll.cluster_id;
     uncounted_until_ms_ = wall_clock_ms();
     save_position();
-    note_of(token()).remove();
     stored.position = position_;
   }
   is_from_note_ = false;
@@ -179,10 +149,6 @@ void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
   checked_reply(reply);
 }
 
-restore_note standby_keyspace::note_of(uint32_t token) const {
-  return standby_note(series_.store(), how_.keyspace, token);
-}
-
 wire::KeyspaceRequest standby_keyspace::request_with(uint32_t token) const {
   wire::KeyspaceRequest result;
   result.set_name(how_.keyspace);
@@ -210,7 +176,7 @@ standby_keyspace::changes_up_to(const backup_manifest& newest) const {
 }
 
 bool standby_keyspace::apply(const backup_chain& chain) {
-  point_loader loader{kv_, how_, opts_.in_flight, series_, has_marks_};
+  point_loader loader{kv_, how_, opts_.in_flight, series_};
   // The standby keeps its point unless the next one can be read to its end.
   if (std::exchange(has_data_, true))
     loader.check(chain);
@@ -224,24 +190,21 @@ bool standby_keyspace::apply(const backup_chain& chain) {
     send(request);
     uncounted_until_ms_ = 0;
     // Emptying has removed the marks of the partitions.
-    if (has_marks_ && !marks_.read().position)
+    if (!marks_.read().position)
       save_position();
   }
   loader.load(chain, is_linearizable(settings_));
   if (loader.has_refused_patches()) {
     // A patch would not fit on such a key, so an interruption needs a reload.
-    if (has_marks_) {
-      position_.number = 0;
-      save_position();
-    }
+    position_.number = 0;
+    save_position();
     loader.replace_refused_keys(chain.back().point.number);
   }
   position_.lasting_keys = loader.lasting_keys();
   applied_ = chain.back();
   auto before = std::exchange(position_.time_ms, applied_.time_ms);
   // A second object, because `marks_` must notice marks that have changed.
-  if (has_marks_
-      && !has_keys_of_point(
+  if (!has_keys_of_point(
         standby_marks{kv_, how_, is_linearizable(settings_)}.read().keys)) {
     position_.time_ms = before;
     return false;
@@ -333,8 +296,6 @@ uint64_t standby_keyspace::catch_up(const standby_poll& poll) {
 
 void standby_keyspace::promote() const {
   send(request_with(0));
-  if (!has_marks_)
-    note_of(token()).remove();
 }
 
 void standby_keyspace::remove() const {
@@ -342,8 +303,6 @@ void standby_keyspace::remove() const {
   request.set_empty(true);
   request.set_remove(true);
   send(request);
-  if (!has_marks_)
-    note_of(token()).remove();
 }
 
 } // namespace covey::client

@@ -5,7 +5,6 @@
 #include "covey/client/archive/archive_progress.hpp"
 #include "covey/client/archive/point_series.hpp"
 #include "covey/client/archive/standby_marks.hpp"
-#include "covey/client/backup/restore_note.hpp"
 
 namespace covey::client {
 
@@ -19,9 +18,6 @@ inline uint32_t new_standby_token(const restore_arguments& opts, client& kv) {
 
 /// What the follower knows at one poll.
 struct standby_poll {
-  /// The standby has finished the upgrade to 0.6.0, so it stores its position.
-  /// Until then, a note in the location does.
-  bool has_marks = false;
   /// Of the primary.
   uint64_t cluster_id = 0;
   archive_progress progress;
@@ -37,7 +33,7 @@ public:
 
   /// Takes the keyspace over with a new token. No write of an earlier follower
   /// is applied after that. `saved` has the primary's settings.
-  void claim(const wire::KeyspaceStatus& saved, bool has_marks);
+  void claim(const wire::KeyspaceStatus& saved);
   uint32_t token() const {
     return how_.standby;
   }
@@ -52,7 +48,6 @@ public:
   void remove() const;
 
 private:
-  restore_note note_of(uint32_t token) const;
   wire::KeyspaceRequest request_with(uint32_t token) const;
   void send(const wire::KeyspaceRequest& request) const;
   /// Takes the position from the standby, and checks its number of keys.
@@ -75,9 +70,9 @@ private:
   point_series series_;
   wire::KeyspaceStatus settings_;
   standby_marks marks_;
-  bool has_marks_ = false;
   standby_position position_;
-  /// The position is still that of a note.
+  /// The position is still that of the note which a follower kept in the
+  /// location while the standby had a cluster version below 0.6.0.
   bool is_from_note_ = false;
   /// Before its upgrade was finished, the standby has deleted expired keys. It
   /// may therefore have fewer keys than the points up to this time.
@@ -93,7 +88,5 @@ private:
 void check_standby_source(const restore_arguments& opts, client& kv,
                           const wire::KeyspaceStatus& here,
                           uint64_t cluster_id);
-/// Whether the location has a note of the keyspace's follower.
-bool has_standby_note(object_store& store, const wire::KeyspaceStatus& here);
 
 } // namespace covey::client

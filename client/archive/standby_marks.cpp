@@ -5,11 +5,6 @@
 
 namespace covey::client {
 
-std::string to_text(const standby_position& x) {
-  return std::to_string(x.number) + ' ' + std::to_string(x.time_ms)
-         + (x.is_partial ? " partial" : " whole");
-}
-
 standby_position parse_position(std::string_view text) {
   auto number = [&text] {
     return core::to_number<uint64_t>(core::take_word(text)).value_or(0);
@@ -93,9 +88,11 @@ void standby_marks::write(const std::optional<standby_position>& x,
   request.set_standby(token);
   // The random number tells this attempt from one that a disk has brought back.
   if (x)
-    request.set_next(to_text(*x) + ' ' + std::to_string(x->cluster_id) + ' '
-                     + std::to_string(x->lasting_keys) + ' '
-                     + std::to_string(kv_.new_request_id().low));
+    request.set_next(
+      std::to_string(x->number) + ' ' + std::to_string(x->time_ms)
+      + (x->is_partial ? " partial " : " whole ")
+      + std::to_string(x->cluster_id) + ' ' + std::to_string(x->lasting_keys)
+      + ' ' + std::to_string(kv_.new_request_id().low));
   auto require = [this](bool is_unchanged) {
     if (!is_unchanged)
       throw tool_error{"keyspace " + how_.keyspace

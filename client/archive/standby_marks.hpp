@@ -19,8 +19,8 @@ struct standby_position {
   uint64_t lasting_keys = 0;
 };
 
-/// Only the first three members, as a note has them.
-std::string to_text(const standby_position& x);
+/// Reads a mark, or the note of an old follower, which has only the first three
+/// members.
 standby_position parse_position(std::string_view text);
 
 /// A linearizable keyspace has a mark in each partition, so the marks go back

@@ -17,10 +17,6 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::ordered_json;
 
-/// With linearizable or mergeable keyspaces.
-constexpr uint32_t typed_manifest_format = 2;
-/// With ordered keyspaces, whose rows all have slot 0.
-constexpr uint32_t ordered_manifest_format = 3;
 /// With any number of files, whose ranges are listed.
 constexpr uint32_t ranged_manifest_format = 4;
 /// Of points that are compressed, and can have patches.
@@ -30,19 +26,6 @@ constexpr uint32_t newest_manifest_format = checked_manifest_format;
 core::key_span places_of_part(size_t index) {
   auto first = static_cast<uint32_t>(index) * slots_of_part;
   return {place_of(first), place_of(first + slots_of_part)};
-}
-
-bool has_fixed_parts(const backup_keyspace& x) {
-  size_t index = 0;
-  return x.parts.size() == parts_of_keyspace
-         && std::all_of(x.parts.begin(), x.parts.end(),
-                        [&index](const auto& part) {
-                          auto fixed = places_of_part(index++);
-                          return part.key.empty()
-                                 && (part.rows == 0
-                                     || (part.places.first >= fixed.first
-                                         && part.places.end <= fixed.end));
-                        });
 }
 
 template <class Point, class F>
@@ -57,11 +40,6 @@ void for_each_point_field(Point& x, F f) {
   f("cursor", x.cursor);
   f("cluster_id", x.cluster_id);
   f("new_keyspaces", x.new_keyspaces);
-}
-
-template <class Point, class F>
-void for_each_checked_field(Point& x, F f) {
-  for_each_point_field(x, f);
   f("run", x.run);
   f("grace_ms", x.grace_ms);
   f("gap_from_ms", x.gap_from_ms);
@@ -78,24 +56,19 @@ void for_each_checked_field(Point& x, F f) {
   f("secondary", x.is_secondary);
 }
 
-ordered_json point_json(const backup_manifest& x) {
+ordered_json point_json(backup_point point) {
   ordered_json result;
-  auto point = x.point;
   point.comparing_from = core::base64_encode(point.comparing_from);
-  auto add = [&](const char* name, const auto& value) {
-    if (!x.is_checked || value != std::decay_t<decltype(value)>{})
+  for_each_point_field(point, [&result](const char* name, const auto& value) {
+    if (value != std::decay_t<decltype(value)>{})
       result[name] = value;
-  };
-  if (x.is_checked)
-    for_each_checked_field(point, add);
-  else
-    for_each_point_field(point, add);
+  });
   return result;
 }
 
 backup_point point_of(const nlohmann::json& x) {
   backup_point result;
-  for_each_checked_field(result, [&x](const char* name, auto& value) {
+  for_each_point_field(result, [&x](const char* name, auto& value) {
     if (x.contains(name))
       x.at(name).get_to(value);
   });
@@ -124,17 +97,16 @@ backup_part part_of(const nlohmann::json& x, size_t index, bool has_ranges) {
   return result;
 }
 
-ordered_json to_json(const backup_keyspace& x, bool has_ranges) {
+ordered_json to_json(const backup_keyspace& x) {
   auto files = ordered_json::array();
-  for (const auto& part : x.parts) {
-    files.push_back(
-      {{"name", part.file}, {"rows", part.rows}, {"bytes", part.bytes}});
-    if (has_ranges)
-      files.back().update({{"first", core::base64_encode(part.places.first)},
-                           {"end", core::base64_encode(part.places.end)},
-                           {"checksum", std::to_string(part.checksum)},
-                           {"key", core::base64_encode(part.key)}});
-  }
+  for (const auto& part : x.parts)
+    files.push_back({{"name", part.file},
+                     {"rows", part.rows},
+                     {"bytes", part.bytes},
+                     {"first", core::base64_encode(part.places.first)},
+                     {"end", core::base64_encode(part.places.end)},
+                     {"checksum", std::to_string(part.checksum)},
+                     {"key", core::base64_encode(part.key)}});
   const auto& s = x.settings;
   ordered_json result{{"name", s.name()},
                       {"replication", s.replication()},
@@ -263,30 +235,11 @@ uint64_t backup_keyspace::bytes() const {
   return result;
 }
 
-uint32_t backup_manifest::format() const {
-  if (is_checked)
-    return checked_manifest_format;
-  return point.number == 0
-             && std::all_of(keyspaces.begin(), keyspaces.end(), has_fixed_parts)
-           ? std::max(min_format, format_of_settings())
-           : ranged_manifest_format;
-}
-
-uint32_t backup_manifest::format_of_settings() const {
-  for (const auto& x : keyspaces)
-    if (x.settings.ordered())
-      return ordered_manifest_format;
-  for (const auto& x : keyspaces)
-    if (is_linearizable(x.settings) || is_mergeable(x.settings))
-      return typed_manifest_format;
-  return 1;
-}
-
 std::string to_json(const backup_manifest& x) {
   auto keyspaces = ordered_json::array();
-  auto format = x.format();
+  auto format = x.is_checked ? checked_manifest_format : ranged_manifest_format;
   for (const auto& ks : x.keyspaces)
-    keyspaces.push_back(to_json(ks, format >= ranged_manifest_format));
+    keyspaces.push_back(to_json(ks));
   ordered_json result{{"format", format}, {"id", x.id}};
   if (!x.base.empty())
     result["base"] = x.base;
@@ -295,7 +248,7 @@ std::string to_json(const backup_manifest& x) {
     result["only"] = x.only;
   result["time_ms"] = x.time_ms;
   if (x.point.number != 0)
-    result["point"] = point_json(x);
+    result["point"] = point_json(x.point);
   else if (x.point.cluster_id != 0)
     result["cluster_id"] = x.point.cluster_id;
   result["keyspaces"] = std::move(keyspaces);
@@ -317,8 +270,8 @@ backup_manifest parse_manifest(const std::string& text,
   try {
     auto x = nlohmann::json::parse(text);
     backup_manifest result;
-    result.min_format = x.at("format").get<uint32_t>();
-    if (result.min_format <= newest_manifest_format) {
+    auto format = x.at("format").get<uint32_t>();
+    if (format <= newest_manifest_format) {
       check_integrity(x);
       result.id = x.at("id").get<std::string>();
       result.base = x.value("base", "");
@@ -326,13 +279,13 @@ backup_manifest parse_manifest(const std::string& text,
       result.only = x.value("only", "");
       result.description = {x.value("description", ""), x.value("secrets", "")};
       result.time_ms = x.value("time_ms", uint64_t{0});
-      result.is_checked = result.min_format >= checked_manifest_format;
+      result.is_checked = format >= checked_manifest_format;
       result.point.cluster_id = x.value("cluster_id", uint64_t{0});
       if (x.contains("point"))
         result.point = point_of(x.at("point"));
       for (const auto& ks : x.at("keyspaces"))
         result.keyspaces.push_back(
-          keyspace_of(ks, result.min_format >= ranged_manifest_format));
+          keyspace_of(ks, format >= ranged_manifest_format));
       return result;
     }
   } catch (const nlohmann::json::parse_error& damage) {

@@ -16,8 +16,8 @@
 
 namespace covey::client {
 
-/// Before format 4, each keyspace is in as many files, by slot, and an ordered
-/// keyspace has all its keys in the first.
+/// A scan divides a keyspace into as many ranges. Before format 4, each was one
+/// file, by slot, and an ordered keyspace had all its keys in the first.
 inline constexpr uint32_t parts_of_keyspace = 16;
 inline constexpr uint32_t slots_of_part = core::slot_count / parts_of_keyspace;
 
@@ -108,21 +108,16 @@ struct backup_manifest {
   /// The backup has no write that began later. 0 before release 0.5.
   uint64_t time_ms = 0;
   backup_point point{};
-  /// It is a point in format 5.
+  /// It is a point in format 5, as every new point is. Other backups are
+  /// written in format 4.
   bool is_checked = false;
   // These are not stored.
   /// Of the files.
   std::string folder{};
-  /// That of the base.
-  uint32_t min_format = 0;
   /// If set, it finds a chain of other objects that have the same rows.
   std::function<std::vector<backup_manifest>()> substitute{};
 
   const backup_keyspace* find(const std::string& keyspace) const;
-  /// The lowest that its keyspaces allow, so that older releases can read it.
-  uint32_t format() const;
-  /// Likewise, without regard to the files.
-  uint32_t format_of_settings() const;
 };
 
 /// A backup after its bases, the full one first.

@@ -14,7 +14,7 @@ struct part_target {
   std::string folder;
   /// The start of the files' names.
   std::string stem;
-  row_format format = row_format::plain;
+  row_format format = row_format::with_parts;
   bool encrypts = false;
 };
 

@@ -110,9 +110,7 @@ bool record_scan::next(std::vector<backup_row>& rows) {
     parts_ = 0;
   for (auto& entry : page.entries) {
     if (entry.record.empty())
-      return fail(errc::bad_message,
-                  "a node runs an older version that does not support "
-                  "backups: upgrade all nodes first");
+      return fail(errc::bad_message, "a node sent a key without its record");
     auto slot = slot_by_rule(source_.slots, entry.key);
     backup_row row{slot, std::move(entry.key), std::move(entry.record)};
     auto begins_parts = has_more && &entry == &page.entries.back();

@@ -67,7 +67,8 @@ private:
   /// Adds the listed keys before `place` as absent ones.
   void pass_listed_keys(const std::string& place,
                         std::vector<backup_row>& rows);
-  /// Whether the page's next key is wanted. An older node returns all keys.
+  /// Whether the page's next key is wanted. A node of 0.6.0 returns all keys
+  /// until a new cluster has decided its version.
   bool take_listed_key(const backup_row& row, std::vector<backup_row>& rows);
   void add_part(backup_row row, bool is_last, std::vector<backup_row>& rows);
   bool fail(errc code, std::string text);

@@ -112,8 +112,7 @@ void row_writer::add(const backup_row& row) {
   core::byte_writer out{block_};
   out.varint(row.slot);
   out.bytes(row.key);
-  if (format_ != row_format::plain)
-    out.varint(row.part);
+  out.varint(row.part);
   out.bytes(row.record);
   part_.places.end = place_of(row.slot, row.key);
   if (part_.rows++ == 0)

@@ -58,6 +58,7 @@ struct backup_part {
 
 /// Each has the abilities of those before it.
 enum class row_format : uint8_t {
+  /// Only old backups have it. It is not written.
   plain,
   with_parts,
   /// It can also hold patches.

@@ -28,19 +28,15 @@ std::string id_of_time(std::time_t unix_s
 }
 
 /// An incremental backup must be able to delete the parts in its base, and must
-/// have its rows in the same order. An older release that can read a backup
-/// must be able to read its whole chain.
+/// have its rows in the same order.
 bool can_extend(const backup_chain& chain, const backup_manifest& next) {
-  for (const auto& base : chain) {
-    if (base.format_of_settings() > next.format_of_settings())
-      return false;
+  for (const auto& base : chain)
     for (const auto& ks : next.keyspaces)
       if (const auto* old = base.find(ks.settings.name());
           old != nullptr
           && (is_linearizable(old->settings) != is_linearizable(ks.settings)
               || old->settings.ordered() != ks.settings.ordered()))
         return false;
-  }
   return true;
 }
 
@@ -130,7 +126,6 @@ void backup_run::find_base(const std::vector<std::string>& earlier) {
   if (chain.size() >= max_chain || !can_extend(chain, manifest_))
     return;
   manifest_.base = chain.back().id;
-  manifest_.min_format = chain.back().format();
   before_ = std::move(chain);
 }
 
@@ -143,8 +138,7 @@ void backup_run::copy_all(const std::string& folder) {
           ? std::make_unique<partition_snapshots>(kv_, how, ks.settings)
           : nullptr;
     ks = keyspace_copy{{kv_, how, ks.settings, snapshots.get(), rate},
-                       location_.target(manifest_, folder, how.keyspace,
-                                        ks.settings),
+                       location_.target(manifest_, folder, how.keyspace),
                        false}
            .scan(before_);
   }
@@ -176,8 +170,7 @@ void backup_run::tell_cluster() const {
   std::fprintf(stderr,
                "covey: backup: the backup is complete, but the cluster has not "
                "recorded it for monitoring: %s\n",
-               reply.code() != 0 ? reply.text().c_str()
-                                 : "the node runs an older release");
+               reply.text().c_str());
 }
 
 void backup_run::summarize() const {
@@ -210,6 +203,7 @@ void backup_run::summarize() const {
 
 void backup_run::run() {
   auto status = checked_reply(kv_.describe(opts_.request));
+  // A new cluster has no `backup`, and needs no ID, until it has a version.
   if (status.has_backup() && status.cluster_id() == 0)
     status = describe_with_id(opts_, kv_);
   for (const auto& ks : status.keyspaces())

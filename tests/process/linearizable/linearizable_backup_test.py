@@ -90,7 +90,7 @@ class SingleNodeTest(BackupCase):
         # It applies to new keys, not to restored ones.
         self.done(self.cluster.covey("keyspace", "alter", "default", "--ttl-s", "1d"))
         first, before = self.backup("default"), self.contents("default")
-        self.assertEqual((first["keys"], self.manifest(first)["format"]), (303, 2))
+        self.assertEqual((first["keys"], self.manifest(first)["format"]), (303, 4))
         client.sadd("set", "c")
         client.delete("mortal")
         self.assertEqual(self.backup("default")["rows_written"], 2)
@@ -110,7 +110,7 @@ class SingleNodeTest(BackupCase):
         expected = self.contents("plain")
         for value in "one", "two":
             self.done(self.covey("plain", "put", "disputed", value))
-        self.assertEqual(self.manifest(self.backup("plain"))["format"], 1)
+        self.assertEqual(self.manifest(self.backup("plain"))["format"], 4)
         restored = self.restore("plain", "copy")
         self.assertEqual(restored.code, 3, restored)
         self.assertIn("key 'disputed' was not stored: too_many_siblings", restored.err)
