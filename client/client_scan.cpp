@@ -36,11 +36,6 @@ scan_page to_page(outcome& o, const scan_cursor& from,
   auto* reply = std::get_if<wire::ScanReply>(&o.reply);
   if (reply == nullptr || !page.ok())
     return page;
-  if (options.range && !reply->in_order()) {
-    page.code = errc::bad_message;
-    page.text = "the node is too old to have range scans; upgrade it";
-    return page;
-  }
   page.next.slot = reply->next_slot();
   page.next.after_key = std::move(*reply->mutable_next_after_key());
   if (options.collections == large_collections::in_parts)
@@ -142,10 +137,6 @@ void feed_queries::send(client& kv, wire::ScanRequest request,
       wire::ScanReply reply;
       if (auto* received = std::get_if<wire::ScanReply>(&o.reply))
         reply = std::move(*received);
-      if (o.code == errc::none && !reply.has_feed()) {
-        o.code = errc::bad_message;
-        o.text = "the node is too old to have change feeds; upgrade it";
-      }
       reply.set_code(static_cast<uint32_t>(o.code));
       reply.set_text(std::move(o.text));
       done(std::move(reply));

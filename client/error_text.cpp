@@ -25,10 +25,6 @@ bool has_own_advice(errc code, std::string_view text) {
              && mentions(text, "a keyspace with the policy"));
 }
 
-bool is_unknown_request(std::string_view text) {
-  return mentions(text, "unexpected_message");
-}
-
 std::optional<value_refusal> parse_value_refusal(errc code,
                                                  std::string_view text) {
   if (code != errc::bad_message)

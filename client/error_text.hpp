@@ -21,9 +21,6 @@ bool lacks_majority(errc code, std::string_view text);
 /// Whether the text says what to do, and the usual advice for `code` is wrong.
 bool has_own_advice(errc code, std::string_view text);
 
-/// Whether the node's release has no handler for the type of the request.
-bool is_unknown_request(std::string_view text);
-
 /// Why the current value of a key forbids a write.
 struct value_refusal {
   /// The value has another type than the write needs.

@@ -83,7 +83,7 @@ struct request_options {
   /// with the get's context then stores it in their place.
   resolver resolve;
   /// Puts only: the expiry time in milliseconds since 1970, which takes
-  /// precedence over `time_to_live`. Nodes older than 0.4.0 ignore it.
+  /// precedence over `time_to_live`.
   uint64_t expires_at_ms = 0;
   /// Restores only: the keyspace's option `standby`.
   uint32_t standby = 0;

@@ -87,10 +87,7 @@ private:
       error = {static_cast<errc>(status.code()), status.text()};
       if (error.code == errc::none)
         plan_ = cluster_plan::begin(opts_, kv_, error);
-      // A node of 0.5.0 cannot have a majority confirm its state.
-      if (error.code == errc::none
-          && (!opts_.apply.is_dry_run
-              || (opts_.apply.checks && !plan_->is_atomic())))
+      if (error.code == errc::none && !opts_.apply.is_dry_run)
         error = why_not_formed(status, plan_->epoch());
       if (exit_code(error.code) != exits::unavailable || polls.has_expired())
         break;
@@ -269,10 +266,6 @@ private:
 
   int carry_out() {
     warn_of_single_copies();
-    if (!plan_->is_atomic() && plan_->steps().size() > 1)
-      warnings_.emplace_back(
-        "the node runs a release before 0.6.0, which makes "
-        "the changes one at a time");
     for (const auto& lines :
          {secrets_.warnings(), warnings_, plan_->warnings()})
       for (const auto& line : lines)
@@ -308,9 +301,7 @@ private:
 
   int report_failure(const failure& error, bool is_committed) const {
     const auto* effect
-      = !plan_->is_atomic()
-          ? "The printed changes were made; run the command again for the rest"
-        : is_committed ? "All changes were committed"
+      = is_committed ? "All changes were committed"
         : error.code == errc::change_refused
           ? "Nothing was changed"
           : "Either all changes were made or none; run the command again";

@@ -3,14 +3,11 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
-#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/table.hpp"
-#include "covey/client/common/warnings.hpp"
 #include "covey/core/cluster/changes/partition_planner.hpp"
 #include "covey/messages/status/partition_health.hpp"
 
-#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -19,8 +16,6 @@ namespace covey::client {
 namespace {
 
 constexpr auto balance_survey_timeout = std::chrono::milliseconds{2000};
-constexpr auto pause_poll_period = std::chrono::milliseconds{100};
-constexpr auto pause_poll_limit = std::chrono::seconds{5};
 
 struct balance_overview {
   partition_table partitions;
@@ -130,55 +125,15 @@ nlohmann::ordered_json balance_json(const balance_overview& x) {
           {"obstacles", obstacles}};
 }
 
-/// A member keeps places off only if it has seen an epoch turn them off, and
-/// they may not be on yet. A pause turns them on. It is refused while a member
-/// runs an older version, and places cannot begin then.
-void pause_all_members(const options& opts, client& kv,
-                       const wire::StatusReply& status) {
-  wire::MemberRequest pause;
-  pause.set_verb(wire::MemberRequest::PAUSE_BALANCING);
-  if (kv.change_members(pause, opts.request).code() != 0)
-    return;
-  auto lags = [](const wire::StatusReply& x) {
-    return x.has_balance() && !x.balance().paused();
-  };
-  for (poll_schedule polls{pause_poll_period, pause_poll_limit};
-       polls.next();) {
-    auto others = ask_other_members(opts, status);
-    if (std::none_of(others.begin(), others.end(), lags))
-      return;
-  }
-}
-
-/// The end of balancing resets the options that older releases do not have.
-void warn_of_reset_options(const wire::StatusReply& before) {
-  for (const auto& k : before.keyspaces()) {
-    auto flags = k.leaders().empty() ? "" : " --leaders " + k.leaders();
-    if (!k.stale_reads().empty() && k.stale_reads() != "off")
-      flags += " --stale-reads " + k.stale_reads();
-    if (!flags.empty())
-      print_warning("balance", "options of keyspace " + k.name()
-                                 + " were reset; after 'covey balance resume', "
-                                   "restore them with 'covey keyspace alter "
-                                 + k.name() + flags + '\'');
-  }
-}
-
-int switch_balancing(const options& opts, client& kv,
-                     const wire::StatusReply& before) {
-  using request = wire::MemberRequest;
-  request in;
-  in.set_verb(opts.verb == "pause"    ? request::PAUSE_BALANCING
-              : opts.verb == "resume" ? request::RESUME_BALANCING
-                                      : request::END_BALANCING);
-  auto reply = kv.change_members(in, opts.request);
+int switch_balancing(const options& opts, client& kv) {
+  auto pauses = opts.verb == "pause";
+  wire::MemberRequest request;
+  request.set_verb(pauses ? wire::MemberRequest::PAUSE_BALANCING
+                          : wire::MemberRequest::RESUME_BALANCING);
+  auto reply = kv.change_members(request, opts.request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report(opts.command, {code, reply.text(), false, false});
-  if (opts.verb == "end")
-    warn_of_reset_options(before);
-  std::string change = opts.verb == "pause"    ? "balancing is paused"
-                       : opts.verb == "resume" ? "balancing is resumed"
-                                               : "balancing has ended";
+  std::string change = pauses ? "balancing is paused" : "balancing is resumed";
   print((opts.json ? json_text({{"change", change}}) : change) + '\n');
   return exits::done;
 }
@@ -186,18 +141,11 @@ int switch_balancing(const options& opts, client& kv,
 } // namespace
 
 int run_balance(const options& opts, client& kv) {
+  if (!opts.verb.empty())
+    return switch_balancing(opts, kv);
   auto status = kv.status(opts.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report(opts.command, {code, status.text(), false, false});
-  if (!status.has_balance())
-    return report(opts.command,
-                  {errc::change_refused,
-                   status.node() + " runs an older version; upgrade it first",
-                   false, false});
-  if (opts.verb == "end")
-    pause_all_members(opts, kv, status);
-  if (!opts.verb.empty())
-    return switch_balancing(opts, kv, status);
   auto overview = survey_balance(opts, status);
   print(opts.json ? json_text(balance_json(overview), 2) + '\n'
                   : balance_text(status, overview));

@@ -32,7 +32,7 @@ int run_clients(const options& opts, client& kv) {
            "IN FLIGHT", "SENT", "GOT", "USER", "NAME", "LIBRARY"},
           {3, 4, 5, 6, 7, 8, 9}};
   for (const auto& c : s.clients()) {
-    // Nodes of earlier releases pass on control characters.
+    // Any client chooses this text, so it must not control the terminal.
     auto agent = core::printable_text(c.agent(), c.agent().size());
     array.push_back({{"address", c.address()},
                      {"agent", agent},

@@ -33,11 +33,6 @@ struct compacting_member {
       return note_problem("it does not respond: " + reply.text());
     last = std::move(reply);
     const auto& x = last.erasure();
-    if (!last.has_erasure()) {
-      problem = "it runs a release before 0.6.0; upgrade it";
-      has_ended = true;
-      return;
-    }
     if (has_requested)
       std::tie(wanted, run) = std::pair{x.wanted(), last.run()};
     // A restart abandons the erasure.

@@ -6,7 +6,6 @@
 #include "covey/client/common/keyspace_status.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
-#include "covey/client/import/field_expiry_check.hpp"
 #include "covey/client/import/import_files.hpp"
 #include "covey/client/import/importer.hpp"
 #include "covey/client/import/line_reader.hpp"
@@ -95,7 +94,6 @@ private:
   client& kv_;
   /// Of the keyspace. Looked up when a value first depends on it.
   std::optional<bool> is_leaderless_;
-  field_expiry_check expiry_check_{kv_, opts_.request};
   import_files files_;
   importer importer_;
   /// Of a file that has not a record in each line.
@@ -188,11 +186,7 @@ std::string import_run::type_refusal(std::string_view value) {
       return "cannot look up the policy of keyspace " + opts_.request.keyspace;
     is_leaderless_ = !is_linearizable(*keyspace);
   }
-  if (why.empty() || is_leaderless_ == true)
-    return why;
-  constexpr auto hash = core::value_kind::hash;
-  return expiry_check_.refusal(
-    hash, core::decode_items(value, hash).value_or(core::collection_items{}));
+  return is_leaderless_ == true ? why : std::string{};
 }
 
 void import_run::take(std::string_view record) {

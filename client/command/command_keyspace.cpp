@@ -25,23 +25,6 @@ int list_keyspaces(const options& opts, client& kv) {
   return exits::done;
 }
 
-/// Names an option of the request that the node's release would ignore, if any.
-std::string ignored_option(const options& opts, client& kv) {
-  for (const auto& option : core::keyspace_options()) {
-    auto is_tagged = option.tag != 0;
-    if ((!is_tagged && !option.rules.is_quota)
-        || find_option(opts.change, option).value_or(option.initial)
-             == option.initial)
-      continue;
-    auto s = kv.describe(opts.request);
-    if (s.keyspaces_size() > 0
-        && (is_tagged ? !find_option(s.keyspaces(0), option)
-                      : !s.keyspaces(0).has_usage()))
-      return is_tagged ? option.key : "quotas";
-  }
-  return {};
-}
-
 } // namespace
 
 int run_keyspace(const options& opts, client& kv) {
@@ -50,10 +33,6 @@ int run_keyspace(const options& opts, client& kv) {
   // Only a change names one.
   if (opts.change.name().empty())
     return list_keyspaces(opts, kv);
-  if (auto option = ignored_option(opts, kv); !option.empty())
-    return report("keyspace", {errc::change_refused,
-                               "the node runs a release without " + option
-                                 + "; upgrade all nodes first"});
   auto send = [&](const wire::KeyspaceRequest& x) {
     return kv.change_keyspace(x, opts.request);
   };

@@ -85,8 +85,9 @@ int list_settings(const options& opts, client& kv) {
     is_complete = false;
     print_warning("settings",
                   member.node() + " is left out, because it "
-                    + (member.code() != 0 ? "did not respond"
-                                          : "runs a release before 0.6.0"));
+                    + (member.code() != 0
+                         ? "did not respond"
+                         : "shows its settings only to the role monitor"));
   }
   print(opts.json ? settings_json(rows) : settings_text(rows, opts.shows_all));
   return is_complete ? exits::done : exits::unavailable;

@@ -1,7 +1,6 @@
 // covey top: what takes the time in the whole cluster.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/polling.hpp"
 #include "covey/client/common/table.hpp"
@@ -85,15 +84,12 @@ std::string top_heading(const wire::StatusReply& reply,
   auto result = "cluster " + top_cell(reply.cluster()) + ", last "
                 + std::to_string(top.window_s()) + " s, by " + view.order
                 + '\n';
-  auto add_gap = [&result](const auto& members, const std::string& why) {
-    std::string names;
-    for (const auto& x : members)
-      names += (names.empty() ? "" : ", ") + top_cell(x);
-    if (!names.empty())
-      result += "without the clients of " + names + ": " + why + '\n';
-  };
-  add_gap(top.silent_members(), "no response; see 'covey status'");
-  add_gap(top.older_members(), "older release; upgrade to include them");
+  std::string silent;
+  for (const auto& x : top.silent_members())
+    silent += (silent.empty() ? "" : ", ") + top_cell(x);
+  if (!silent.empty())
+    result += "without the clients of " + silent
+              + ": no response; see 'covey status'\n";
   if (top.redacted())
     result += "without the keys and scripts that you may not read\n";
   return result;
@@ -127,13 +123,11 @@ std::string top_text(const wire::StatusReply& reply, const top_options& view,
 std::string top_json_text(const wire::StatusReply& reply,
                           const top_options& view) {
   const auto& top = reply.top();
-  auto names = [](const auto& members) {
-    return std::vector<std::string>(members.begin(), members.end());
-  };
+  std::vector<std::string> silent(top.silent_members().begin(),
+                                  top.silent_members().end());
   nlohmann::ordered_json result{{"cluster", reply.cluster()},
                                 {"window_s", top.window_s()},
-                                {"silent_members", names(top.silent_members())},
-                                {"older_members", names(top.older_members())},
+                                {"silent_members", silent},
                                 {"redacted", top.redacted()}};
   auto all = read_top(top);
   auto limit = view.limit != 0 ? view.limit : default_top_rows;
@@ -152,30 +146,6 @@ std::string top_json_text(const wire::StatusReply& reply,
   return json_text(result, 2) + '\n';
 }
 
-/// The reply has either `top` or an error code.
-wire::StatusReply read_cluster_top(const options& opts, client& kv) {
-  wire::StatusRequest request;
-  request.set_top(true);
-  auto reply = kv.status(opts.request, request);
-  if (reply.code() != 0 || reply.has_top())
-    return reply;
-  // An older release has sent its status, which names the other members.
-  std::vector<node_address> members;
-  for (const auto& m : reply.members())
-    if (auto address = parse_node_address(m.address());
-        address && m.up() && m.name() != reply.node())
-      members.push_back(*address);
-  constexpr auto member_timeout = std::chrono::seconds{5};
-  for (const auto& member : members)
-    if (auto found = ask_members({member}, opts, member_timeout, request);
-        found.front().has_top())
-      return found.front();
-  reply.set_code(static_cast<uint32_t>(errc::unavailable));
-  reply.set_text("no reachable member runs release 0.6.0 or later; upgrade a "
-                 "member first");
-  return reply;
-}
-
 size_t terminal_lines() {
   winsize size{};
   return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_row : 0;
@@ -186,9 +156,11 @@ size_t terminal_lines() {
 int run_top(const options& opts, client& kv) {
   auto is_live = !opts.json && !opts.top.is_once && ::isatty(STDOUT_FILENO);
   auto is_first = true;
+  wire::StatusRequest request;
+  request.set_top(true);
   for (poll_schedule polls{top_refresh_period}; polls.next();
        is_first = false) {
-    auto reply = read_cluster_top(opts, kv);
+    auto reply = kv.status(opts.request, request);
     failure error{static_cast<errc>(reply.code()), reply.text()};
     // A live view outlasts the restart of a node.
     if (error.code != errc::none

@@ -8,7 +8,6 @@
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/member_tls.hpp"
 #include "covey/client/description/secret_files.hpp"
-#include "covey/client/error_text.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/ini/text_file.hpp"
@@ -139,17 +138,6 @@ std::string add_revoked(const std::string& path, wire::UserRequest& out) {
   return out.revoked_certificates_size() > known ? "" : error;
 }
 
-/// Older nodes would ignore the fields for revoked certificates, but refuse
-/// APPLY.
-wire::UserRequest guarded_from_older_nodes(const wire::UserRequest& request) {
-  if (request.revoked_certificates().empty() && !request.ends_revocations())
-    return request;
-  wire::UserRequest result;
-  result.set_verb(wire::UserRequest::APPLY);
-  *result.mutable_users() = request;
-  return result;
-}
-
 void warn_unless_enforced(const options& opts, client& kv) {
   wire::UserRequest request;
   request.set_verb(wire::UserRequest::IDENTIFY);
@@ -157,18 +145,6 @@ void warn_unless_enforced(const options& opts, client& kv) {
       reply.code() == 0 && !reply.enforced())
     print_warning("user", "revoked certificates work until access control is "
                           "on; run 'covey user enable'");
-}
-
-/// Generates the access key, and keeps older nodes from ignoring it.
-void prepare_for_dynamodb(wire::UserRequest& request) {
-  if (request.has_new_key()) {
-    auto key = network::generate_access_key();
-    request.mutable_new_key()->set_id(key.id);
-    request.mutable_new_key()->set_secret(key.secret);
-  }
-  request.set_verb(request.verb() == wire::UserRequest::ADD
-                     ? wire::UserRequest::ADD_V2
-                     : wire::UserRequest::ALTER_V2);
 }
 
 std::string user_change_json(const wire::UserRequest& request,
@@ -201,8 +177,11 @@ int run_user(const options& opts, client& kv) {
   auto request = opts.user_change;
   if (opts.value_from_stdin && !add_password(request))
     return exits::usage;
-  if (core::has_feature(format_needed_by(request), core::feature::access_keys))
-    prepare_for_dynamodb(request);
+  if (request.has_new_key()) {
+    auto key = network::generate_access_key();
+    request.mutable_new_key()->set_id(key.id);
+    request.mutable_new_key()->set_secret(key.secret);
+  }
   if (request.verb() == wire::UserRequest::ENABLE)
     if (auto problem = check_members_use_tls(opts, kv);
         problem.code != errc::none)
@@ -215,10 +194,7 @@ int run_user(const options& opts, client& kv) {
     }
   if (!request.revoked_certificates().empty())
     warn_unless_enforced(opts, kv);
-  auto reply = kv.manage_users(guarded_from_older_nodes(request), opts.request);
-  if (reply.code() != 0 && is_unknown_request(reply.text()))
-    return report("user", {errc::change_refused,
-                           "the node is too old to have users; upgrade it"});
+  auto reply = kv.manage_users(request, opts.request);
   if (reply.code() != 0)
     return report("user", {static_cast<errc>(reply.code()), reply.text()});
   if (request.verb() == wire::UserRequest::LIST

@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/version_check.hpp"
 #include "covey/client/dynamodb/table_copy.hpp"
 #include "covey/client/dynamodb/table_export.hpp"
 #include "covey/client/dynamodb/table_import.hpp"
@@ -111,6 +112,9 @@ int run(const options& opts) {
       || opts.chooses_data_centre()
       || opts.member_change.verb() != covey::wire::MemberRequest::NONE;
   client kv{std::move(config)};
+  if (auto error = check_cluster_version(opts, kv);
+      error.code != covey::errc::none)
+    end(opts, report(opts.command, error));
   end(opts, commands.at(opts.command)(opts, kv));
 }
 

@@ -87,8 +87,12 @@ void add_balance(CLI::App& app, options& out) {
     });
   };
   add("pause", "Begin no moves until 'resume'");
-  add("resume", "Resume balancing after 'pause' or 'end'");
-  add("end", "Undo all moves, --leaders and --stale-reads before a downgrade");
+  add("resume", "Resume balancing after 'pause'");
+  // The empty group hides it from the help.
+  cmd.add_subcommand("end")->group("")->fallthrough()->callback([] {
+    throw CLI::ValidationError("'covey balance end' was removed; use 'covey "
+                               "balance pause' to stop the moves");
+  });
 }
 
 } // namespace covey::client

@@ -60,7 +60,7 @@ nlohmann::ordered_json merge_json(const wire::KeyspaceStatus& k) {
           {"published", k.merge().published()}};
 }
 
-/// Null if the node is of an older release.
+/// Null if the status has no usage.
 template <class Status>
 nlohmann::ordered_json usage_json(const Status& k) {
   if (!k.has_usage())

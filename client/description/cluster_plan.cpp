@@ -5,6 +5,7 @@
 #include "covey/core/cluster/changes/change_warnings.hpp"
 #include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
@@ -104,8 +105,10 @@ std::optional<cluster_plan> cluster_plan::begin(const common_arguments& opts,
 cluster_plan::cluster_plan(core::epoch current,
                            wire::UserReply::Configuration node)
   : epoch_(std::move(current)), node_(std::move(node)) {
-  if (core::needs_cluster_version(core::feature{node_.common_format()}))
-    epoch_.version = std::min(node_.common_format(), core::newest_epoch_format);
+  // A new cluster reports a lower format until it has decided its version.
+  epoch_.version
+    = std::clamp(node_.common_format(), core::oldest_cluster_version,
+                 core::newest_epoch_format);
   core::byte_reader retired{node_.retired_secrets()};
   if (!core::read_retired(retired, epoch_.access.retired))
     epoch_.access.retired.clear();
@@ -155,13 +158,6 @@ std::vector<std::string> cluster_plan::warnings() const {
   auto result = core::judge_ports(first_, epoch_, configured_ports()).warnings;
   for (const auto& x : steps_)
     result.insert(result.end(), x.warnings.begin(), x.warnings.end());
-  auto access = epoch_.access;
-  core::retire_secrets(first_.access, access, false);
-  if (!core::has_feature(node_.common_format(), core::feature::retired_secrets)
-      && access.retired.size() > epoch_.access.retired.size())
-    result.emplace_back(
-      "the dropped secrets are not remembered before 'covey "
-      "upgrade finish', so destroy all copies of their files");
   return result;
 }
 
@@ -169,9 +165,6 @@ std::string cluster_plan::add_step(step x, const core::epoch_change& effect) {
   auto made = core::make_next(epoch_, effect);
   if (!made.next)
     return made.error;
-  if (core::format_of(*made.next) > node_.common_format())
-    return "some member runs an older version, or has not started yet; upgrade "
-           "and start all members first";
   auto ports = core::judge_ports(epoch_, *made.next, configured_ports());
   if (!ports.refusal.empty())
     return ports.refusal;
@@ -301,42 +294,27 @@ cluster_plan::request_for(const std::vector<step>& steps) const {
 failure cluster_plan::try_out(const common_arguments& opts, client& kv) const {
   auto request = request_for(steps_);
   request.set_dry_run(true);
-  return is_atomic() && !steps_.empty()
-           ? outcome_of(kv.manage_users(request, opts.request))
-           : failure{};
+  return !steps_.empty() ? outcome_of(kv.manage_users(request, opts.request))
+                         : failure{};
 }
 
 failure cluster_plan::confirm_unchanged(const common_arguments& opts,
                                         client& kv) const {
-  return is_atomic()
-           ? outcome_of(kv.manage_users(request_for({}), opts.request))
-           : failure{};
+  return outcome_of(kv.manage_users(request_for({}), opts.request));
 }
 
 failure
 cluster_plan::send(const common_arguments& opts, client& kv,
                    const std::function<void(const step&)>& on_done) const {
+  if (steps_.empty())
+    return {};
   auto how = opts.request;
   how.timeout = std::max(how.timeout, min_change_timeout);
-  if (is_atomic() && !steps_.empty()) {
-    auto reply = kv.manage_users(request_for(steps_), how);
-    // The partitions may fail to confirm a committed change in time.
-    if (reply.epoch_number() != 0)
-      std::for_each(steps_.begin(), steps_.end(), on_done);
-    return outcome_of(reply);
-  }
-  // Such a node has no settings, so the plan has no step for them.
-  for (const auto& x : steps_) {
-    const auto* users = std::get_if<wire::UserRequest>(&x.request);
-    auto outcome = users != nullptr
-                     ? outcome_of(kv.manage_users(*users, how))
-                     : outcome_of(kv.change_keyspace(
-                       std::get<wire::KeyspaceRequest>(x.request), how));
-    if (outcome.code != errc::none)
-      return outcome;
-    on_done(x);
-  }
-  return {};
+  auto reply = kv.manage_users(request_for(steps_), how);
+  // The partitions may fail to confirm a committed change in time.
+  if (reply.epoch_number() != 0)
+    std::for_each(steps_.begin(), steps_.end(), on_done);
+  return outcome_of(reply);
 }
 
 std::vector<std::string> keyspaces_in_order(const cluster_description& x,

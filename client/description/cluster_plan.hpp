@@ -50,10 +50,6 @@ public:
   /// Of all steps together.
   std::vector<core::data_risk> data_risks() const;
   std::vector<std::string> warnings() const;
-  /// False if the node is of a release that takes one step at a time.
-  bool is_atomic() const {
-    return node_.has_description_hash();
-  }
 
   /// Adds or alters the keyspace. A new replication also applies to the
   /// keyspaces that are stored with it.
@@ -69,8 +65,8 @@ public:
   failure try_out(const common_arguments& opts, client& kv) const;
   /// Fails unless a majority confirms that the cluster is as the plan found it.
   failure confirm_unchanged(const common_arguments& opts, client& kv) const;
-  /// Commits all steps at once if `is_atomic`, and otherwise in order until one
-  /// fails. Calls `on_done` for each committed step, also before a failure.
+  /// Commits all steps at once. Calls `on_done` for each step if they were
+  /// committed, which can be so despite a failure.
   failure send(const common_arguments& opts, client& kv,
                const std::function<void(const step&)>& on_done) const;
 

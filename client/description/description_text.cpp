@@ -28,9 +28,6 @@ bool has_effect(const core::keyspace_option& option,
   const auto& key = option.key;
   if (key == "read" || key == "write" || key == "write-quorum")
     return !is_linearizable(ks) && !is_cache(ks);
-  // Release 0.5.0 must be able to read the description in a backup.
-  if (key == "sharding")
-    return false;
   // A file that said "off" would conflict with the feed that an archiver adds.
   if (key == "feed")
     return ks.has_feed();

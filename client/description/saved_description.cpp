@@ -98,18 +98,13 @@ failure save_description(const common_arguments& opts, client& kv,
   }
   wire::UserRequest request;
   wire::UserReply users;
-  // Releases before 0.3.0 have no users, and do not answer the request.
-  auto has_users = status.version().rfind("0.1.", 0) != 0
-                   && status.version().rfind("0.2.", 0) != 0;
   for (auto verb : {wire::UserRequest::IDENTIFY, wire::UserRequest::LIST}) {
     request.set_verb(verb);
-    if (has_users)
-      users = kv.manage_users(request, opts.request);
+    users = kv.manage_users(request, opts.request);
     if (users.code() != 0)
       return {static_cast<errc>(users.code()), users.text()};
     // Asking in vain would add a refusal to the audit log with every backup.
-    if (has_users && verb == wire::UserRequest::IDENTIFY
-        && !users.unrestricted()
+    if (verb == wire::UserRequest::IDENTIFY && !users.unrestricted()
         && (users.users().empty()
             || users.users(0).role()
                  != static_cast<uint32_t>(core::cluster_role::admin))) {

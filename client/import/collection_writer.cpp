@@ -1,13 +1,11 @@
 #include "covey/client/import/collection_writer.hpp"
 
-#include "covey/core/values/collection.hpp"
-
 namespace covey::client {
 
-std::string collection_writer::refusal(core::value_kind kind,
-                                       const core::collection_items& items) {
-  return is_linearizable_ ? expiry_check_.refusal(kind, items)
-                          : leaderless_refusal(kind, items);
+std::string
+collection_writer::refusal(core::value_kind kind,
+                           const core::collection_items& items) const {
+  return is_linearizable_ ? std::string{} : leaderless_refusal(kind, items);
 }
 
 void collection_writer::begin(std::string key) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/client/common/retries.hpp"
-#include "covey/client/import/field_expiry_check.hpp"
+#include "covey/core/values/collection.hpp"
 
 namespace covey::client {
 
@@ -17,7 +17,7 @@ public:
 
   /// Why the keyspace cannot hold these elements; empty if it can.
   std::string refusal(core::value_kind kind,
-                      const core::collection_items& items);
+                      const core::collection_items& items) const;
 
   /// Forgets the previous key.
   void begin(std::string key);
@@ -50,7 +50,6 @@ private:
   client& kv_;
   request_options how_;
   bool is_linearizable_;
-  field_expiry_check expiry_check_{kv_, how_};
   std::string key_;
   result outcome_{};
 };

@@ -125,12 +125,10 @@ function show_header({overview: cluster, viewer}) {
   at("verdict").className = "badge " + (worst ? severities[worst] : "good");
   at("source").textContent = [`Seen from ${cluster.node}`, `covey ${cluster.version}`, `epoch ${cluster.epoch}`, viewer.name]
     .filter(Boolean).join(" · ");
-  const gaps = [["none", "No response from"], ["older", "No details from the older release on"]].flatMap(([report, words]) => {
-    const names = sorted_members(cluster).filter(m => m.report === report).map(m => m.name);
-    return names.length ? [`${words} ${names.slice(0, 12).join(", ")}${names.length > 12 ? ` and ${names.length - 12} more` : ""}.`] : [];
-  });
-  at("gaps").hidden = !gaps.length;
-  at("gaps").textContent = gaps.join(" ") + " Charts, rankings, slow commands and events cover only the other nodes.";
+  const names = sorted_members(cluster).filter(m => m.report === "none").map(m => m.name);
+  at("gaps").hidden = !names.length;
+  at("gaps").textContent = `No response from ${names.slice(0, 12).join(", ")}${names.length > 12 ? ` and ${names.length - 12} more` : ""}.`
+    + " Charts, rankings, slow commands and events cover only the other nodes.";
 }
 
 // Overview.
@@ -313,7 +311,6 @@ function show_top(top) {
     ], [...top[name]].sort((x, y) => y[order] - x[order] || y.requests - x.requests).slice(0, max_top_rows), `No ${name}.`);
   }
   at("top-note").textContent = `Sums over the last ${top.window_s} s, estimated from samples. Waiting is for other requests, the network and the disks.`
-    + (top.older_members.length ? ` The clients of ${top.older_members.join(", ")} are missing until the upgrade.` : "")
     + (top.redacted ? " You see only the keys and scripts that you may read." : "");
 }
 
@@ -367,7 +364,7 @@ function show_nodes({overview: cluster}) {
     ["Disk used", m => load(m, x => bytes(x.disk_used)), "number"],
     ["Free", m => load(m, x => bytes(x.disk_free)), "number"],
     ["Uptime", m => m.report === "received" ? seconds(m.uptime_s) : null, "number"],
-    ["Version", m => span(m.report === "older" ? "notice" : "", m.build)],
+    ["Version", m => span("", m.build)],
   ], members.filter(m => passes("member-filter", [m.name, m.address, m.data_centre, m.rack, member_state(m).text])), "No node matches.");
 }
 

@@ -108,7 +108,6 @@ class ClientShardingTest(MemcachedCase):
         wait_until_writable(clients[0])
         self.fill(clients[0], "shared")
         self.assertEqual(self.values(*clients), [{"shared"}] * 3)
-        # Release 0.5.0 does not know the option.
         self.assertNotIn(b"sharding", self.done(cluster.covey("describe")))
 
 

@@ -38,7 +38,7 @@ COMMANDS = {
     "status": [],
     "members": [],
     "repair": ["--slot"],
-    "balance": ["pause", "resume", "end"],
+    "balance": ["pause", "resume"],
     "ring": ["KEY", "--key64"],
     "keyspace": ["add", "alter", "empty", "remove", "list"],
     "decommission": ["NAME", "--dry-run", "--no-wait"],

@@ -7,6 +7,7 @@ from typing import Any
 
 from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL
 from tests.harness.counter_load import CounterTest
+from tests.harness.programs import COVEY, run_program
 from tests.harness.resp import Connection
 
 BUSY_SCRIPT = "for i = 1, 2000000 do end"
@@ -88,14 +89,8 @@ class BalanceTest(CounterTest):
             "the keyspace whose splits are off is named",
         )
 
-    def test_balancing_ends_until_it_is_resumed(self) -> None:
-        cluster = self.start(3)
-        self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "7s"))
-        self.assertIn("alter default --stale-reads 7s'", cluster.covey("balance", "end").err)
-        self.wait(lambda: "balancing is off" in self.balance()["waiting"], "moves are refused")
-        self.wait(lambda: self.led() != [3, 3, 3], "the default leaders are back")
-        self.done(cluster.covey("balance", "resume"))
-        self.wait(lambda: self.led() == [3, 3, 3], "the leaders are even")
+    def test_the_removed_command_end_names_its_replacement(self) -> None:
+        self.refused(run_program([COVEY, "balance", "end"]), 2, "covey balance pause")
 
 
 if __name__ == "__main__":
