@@ -113,7 +113,7 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
   for (const auto& x : s.triggers())
     if (auto trouble = trigger_trouble(x); !trouble.empty())
       result.push_back("the " + trouble + "; see the log of 'covey trigger'");
-  if (auto upgrade = upgrade_of(s); upgrade.unfinished())
+  if (const auto& upgrade = s.upgrade(); upgrade.unfinished())
     result.push_back("the upgrade is not finished: "
                      + upgrade_advice(upgrade, '\''));
   if (s.balance().paused())
@@ -134,7 +134,7 @@ std::string status_json(const wire::StatusReply& s,
                       {"run", s.run()},
                       {"uptime_s", s.uptime_s()},
                       {"durability", s.durability()}};
-  auto upgrade = upgrade_of(s);
+  const auto& upgrade = s.upgrade();
   object["cluster_version"] = upgrade.cluster_version();
   object["upgrade_unfinished"] = upgrade.unfinished();
   object["members"] = ordered_json::array();

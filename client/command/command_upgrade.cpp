@@ -4,6 +4,7 @@
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/polling.hpp"
+#include "covey/core/cluster/ring/releases.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <chrono>
@@ -14,8 +15,15 @@ namespace covey::client {
 
 namespace {
 
+std::string why_too_old(const wire::StatusReply& status) {
+  return status.node()
+         + " runs a release before 0.6.0: " + std::string{core::too_old_advice};
+}
+
 std::string upgrade_text(const wire::StatusReply& status) {
-  auto x = upgrade_of(status);
+  const auto& x = status.upgrade();
+  if (!status.has_upgrade())
+    return why_too_old(status);
   if (x.cluster_version().empty())
     return "the cluster version is not set until " + status.node()
            + " has connected to all members";
@@ -30,7 +38,7 @@ int show_upgrade(const options& opts, client& kv) {
   auto status = kv.describe(opts.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report(opts.command, {code, status.text()});
-  auto x = upgrade_of(status);
+  const auto& x = status.upgrade();
   print((opts.json
            ? json_text({{"cluster_version", x.cluster_version()},
                         {"upgrade_unfinished", x.unfinished()},
@@ -75,9 +83,8 @@ wire::MemberReply request_finish(const options& opts, client& kv,
   auto status = kv.describe(opts.request);
   if (status.code() != 0)
     return failed_finish(static_cast<errc>(status.code()), status.text());
-  // An older node would take the request for a malformed change of the members.
   if (!status.has_upgrade())
-    return failed_finish(errc::change_refused, upgrade_of(status).obstacle());
+    return failed_finish(errc::change_refused, why_too_old(status));
   wire::MemberRequest request;
   request.set_verb(wire::MemberRequest::FINISH_UPGRADE);
   request.set_dry_run(true);

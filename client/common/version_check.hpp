@@ -8,10 +8,6 @@
 
 namespace covey::client {
 
-/// Whether a status reply shows a cluster version below 0.6.0. False if the
-/// request failed, or if the cluster is new and has not decided its version.
-bool is_cluster_too_old(const wire::StatusReply& status);
-
 /// Fails if the cluster is too old, and its nodes could ignore or misread a
 /// part of the command's requests. Only such commands ask for the version.
 /// Other failures are left to the command, which reports them or waits.

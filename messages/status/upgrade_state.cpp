@@ -7,9 +7,9 @@ namespace covey {
 bool is_too_old(const wire::StatusReply& status) {
   // A new cluster names no version until its founders have met.
   const auto& x = status.upgrade();
-  return !status.has_upgrade()
-         || (!x.cluster_version().empty()
-             && x.level() < core::oldest_cluster_version);
+  auto is_undecided = status.has_upgrade() && x.cluster_version().empty();
+  return status.code() == 0 && !is_undecided
+         && x.level() < core::oldest_cluster_version;
 }
 
 std::string upgrade_advice(const wire::UpgradeStatus& x, char quote) {

@@ -1,13 +1,13 @@
 #define CAF_SUITE client.version_check
 
-#include "covey/client/common/version_check.hpp"
+#include "covey/messages/status/upgrade_state.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 namespace version_check_test {
 
 using namespace covey;
-using covey::client::is_cluster_too_old;
+using covey::is_too_old;
 
 namespace {
 
@@ -21,20 +21,20 @@ wire::StatusReply status_with_version(uint32_t level, const char* release) {
 } // namespace
 
 CAF_TEST(a cluster is too old until its upgrade to level 17 is finished) {
-  CAF_CHECK(is_cluster_too_old(wire::StatusReply{}));
-  CAF_CHECK(is_cluster_too_old(status_with_version(0, "0.5.0")));
-  CAF_CHECK(!is_cluster_too_old(status_with_version(17, "0.6.0")));
-  CAF_CHECK(!is_cluster_too_old(status_with_version(18, "0.7.0")));
+  CAF_CHECK(is_too_old(wire::StatusReply{}));
+  CAF_CHECK(is_too_old(status_with_version(0, "0.5.0")));
+  CAF_CHECK(!is_too_old(status_with_version(17, "0.6.0")));
+  CAF_CHECK(!is_too_old(status_with_version(18, "0.7.0")));
 }
 
 CAF_TEST(a new cluster without a version is not too old) {
-  CAF_CHECK(!is_cluster_too_old(status_with_version(0, "")));
+  CAF_CHECK(!is_too_old(status_with_version(0, "")));
 }
 
 CAF_TEST(a failed status request says nothing about the version) {
   wire::StatusReply failed;
   failed.set_code(static_cast<uint32_t>(errc::unavailable));
-  CAF_CHECK(!is_cluster_too_old(failed));
+  CAF_CHECK(!is_too_old(failed));
 }
 
 } // namespace version_check_test
