@@ -25,6 +25,7 @@ struct fixture {
   static wire::MemberRequest join() {
     wire::MemberRequest result;
     result.set_verb(verb::JOIN);
+    result.set_epoch_format(core::newest_epoch_format);
     auto& who = *result.mutable_who();
     who.set_id_high(1);
     who.set_id_low(2);

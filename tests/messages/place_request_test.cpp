@@ -22,6 +22,8 @@ struct fixture {
     seeker.who.id = {7, 7};
     seeker.cluster = now.cluster;
     status.set_cluster(now.cluster);
+    status.mutable_upgrade()->set_cluster_version("0.6.0");
+    status.mutable_upgrade()->set_level(core::oldest_cluster_version);
     for (const auto& m : now.members) {
       auto& row = *status.add_members();
       row.set_name(m.name);
@@ -64,6 +66,14 @@ CAF_TEST(two members cannot give a third one a new place) {
   while (status.members_size() > 2)
     status.mutable_members()->RemoveLast();
   CAF_CHECK(!has_met(status, now.cluster, now.members[0]));
+}
+
+CAF_TEST(a node does not join a cluster whose version is too old) {
+  status.mutable_upgrade()->set_level(0);
+  place_answer why_not;
+  CAF_CHECK(!place_request(seeker, status, why_not));
+  CAF_CHECK(why_not.final);
+  CAF_CHECK(why_not.text.find("--migrate") != std::string::npos);
 }
 
 CAF_TEST(a node that owns its name replaces that member at any address) {

@@ -92,7 +92,7 @@ CAF_TEST(every knob refuses values of another type) {
                : k.type == knob_type::list ? 3u
                                            : 2u;
     for (auto& x : values) {
-      if (x.index() == own
+      if (k.is_retired || x.index() == own
           || (k.type == knob_type::number_or_text && x.index() == 0))
         continue;
       auto foreign = std::holds_alternative<foreign_value>(x);

@@ -246,9 +246,10 @@ CAF_TEST(a node with many workers compacts all shards with several threads) {
       std::ifstream{task.path() / "comm"} >> name;
       flush_threads += name == "covey.flush";
     }
-    return flush_threads >= 2;
+    return flush_threads >= 3;
   });
-  CAF_CHECK_EQUAL(flush_threads, 2U);
+  // The third is for the rows of partitions.
+  CAF_CHECK_EQUAL(flush_threads, 3U);
   for (table_id table = 0; table < options.shards; ++table)
     write(*writer, table, key(0), std::string(300 << 10, 'v'));
   wait_until([this] {

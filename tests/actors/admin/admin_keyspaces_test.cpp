@@ -128,24 +128,6 @@ CAF_TEST(a change waits for the view of an epoch that is already stored) {
   CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
 }
 
-CAF_TEST(a member that stays silent is not called old) {
-  auto in = request();
-  in.set_policy("mergeable");
-  auto reply = self->request(aut, caf::infinite, in);
-  sched.run();
-  now_us += config.default_timeout_us - 1;
-  tell(admin, tick_atom::value);
-  CAF_REQUIRE(!self->mailbox().empty());
-  reply.receive(
-    [&](const wire::KeyspaceReply& out) {
-      CAF_CHECK(code_of(out) == errc::change_refused);
-      CAF_CHECK(out.text().find("has not reported") != std::string::npos);
-    },
-    [&](const caf::error& err) {
-      CAF_FAIL(sys.render(err));
-    });
-}
-
 CAF_TEST(a draining node proposes no changes) {
   tell(aut, drain_atom::value);
   CAF_CHECK(code_of(ask(request())) == errc::shutting_down);

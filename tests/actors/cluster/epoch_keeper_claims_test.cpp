@@ -66,7 +66,7 @@ CAF_TEST(a generation begins when all survivors have promised) {
   CAF_CHECK_EQUAL(outcome().plan, "member n3 is removed");
   CAF_REQUIRE(on_disk().has_value());
   CAF_CHECK(on_disk()->id == outcome().id);
-  CAF_CHECK(word(0)->epoch == core::encode(*on_disk()));
+  CAF_CHECK(word(0)->epoch == core::encode_delta(*first, *on_disk()));
 }
 
 CAF_TEST(one that is left decides alone) {

@@ -47,7 +47,7 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
     auto told = word(static_cast<core::member_index>(m));
     CAF_REQUIRE(told.has_value());
     CAF_CHECK(told->id == second);
-    CAF_CHECK_EQUAL(told->epoch, core::encode(*on_disk()));
+    CAF_CHECK_EQUAL(told->epoch, core::encode_delta(*first, *on_disk()));
   }
   CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 2u);
 }
@@ -96,7 +96,7 @@ CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
   accept(0);
   CAF_CHECK(on_disk().value().id == second);
   CAF_CHECK(word(0).value().id == second);
-  CAF_CHECK(word(2).value().epoch == core::encode(last));
+  CAF_CHECK(word(2).value().epoch == core::encode_delta(leaving, last));
   give(2, word_of(last));
   CAF_CHECK(on_disk().value().id == last.id);
   CAF_CHECK(word(0).value().id == last.id);
@@ -354,7 +354,7 @@ CAF_TEST(who is behind is sent the epoch and who is ahead is asked) {
   n1.frames.clear();
   give(0, {paxos_verb::prepare, second, ballot_of(0, 3), {}, {}});
   CAF_CHECK(!heard(0, paxos_verb::promised));
-  CAF_CHECK(word(0)->epoch == core::encode(next));
+  CAF_CHECK(word(0)->epoch == core::encode_delta(*first, next));
   // Equals say nothing.
   n1.frames.clear();
   give(0, epoch_word{next.id, {}});

@@ -117,6 +117,7 @@ struct keeper_fixture : test::node_fixture {
   core::epoch after(const core::epoch& from, const core::epoch_change& change) {
     auto made = core::make_next(from, change);
     CAF_REQUIRE(made.next.has_value());
+    made.next->version = node->cluster.version.current;
     return *made.next;
   }
   core::epoch after(const core::epoch_change& change) {

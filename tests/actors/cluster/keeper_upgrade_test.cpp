@@ -15,6 +15,7 @@ namespace {
 struct upgrade_fixture : test::keeper_fixture {
   upgrade_fixture() {
     auto base = after(core::begin_votes_anew{});
+    base.version = 0;
     base.keyspaces.front().policy = core::conflict_policy::linearizable;
     shard.rows = {{epoch_store::epoch_name, core::encode(base)}};
     restart();

@@ -298,6 +298,8 @@ public:
   std::vector<replica_set::view_handle> views;
   /// Pairs of nodes between which nothing passes, in either direction.
   std::set<std::pair<index, index>> broken_lines;
+  /// This node sees a large transfer advance on each of its links.
+  std::optional<index> always_transfers;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
   std::function<void(const core::host_frame&)> on_frame;
@@ -339,6 +341,8 @@ private:
     auto result = network.state(self, peer);
     result.is_down = !is_up(peer);
     result.as_leader = nodes[peer].fitness;
+    if (always_transfers == self)
+      result.transfer_progress = static_cast<uint32_t>(now_ms);
     return result;
   }
   uint32_t longest_round_trip_ms(index self) {

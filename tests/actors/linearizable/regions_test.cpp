@@ -314,11 +314,7 @@ CAF_TEST(the limit holds while a deposed leader excuses the silence of others) {
     auto leader = x.leader_of("k").value();
     auto follower = static_cast<node_index>(1 - leader);
     CAF_CHECK_LESS(x.call(follower, {"get", "k"}, true).elapsed_ms, 20U);
-    core::host_frame announcement;
-    announcement.responses.push_back(
-      notice_of(x.partition_of("k"), core::notice::large_entry, 10'000));
-    // The notice is from a host without replicas, as for another keyspace.
-    x.worker_of(leader, "k").host->receive(4, encode(announcement));
+    x.always_transfers = leader;
     x.nodes[0].side = x.nodes[1].side = 1;
     CAF_REQUIRE(x.call(2, {"set", "k", "new"}).reply.has_value());
     x.run(shape.stale_reads_ms);

@@ -89,16 +89,6 @@ CAF_TEST(a value that arrives below an open promise is contested) {
   CAF_CHECK(!asker.answers.at(0).contested);
 }
 
-CAF_TEST(an executor without ballots keeps its turn for the time of a lease) {
-  run(replica_verb::prepare, 1, 0);
-  CAF_CHECK(promised(1));
-  run(replica_verb::prepare, 2, node->date_us() + 1);
-  wait_ms(600);
-  CAF_CHECK(asker.answers.empty());
-  run(replica_verb::accept, 1, 0);
-  CAF_CHECK(promised(2));
-}
-
 CAF_TEST(ballots from before a doubt has ended stay fenced) {
   node->disk.doubt.resume(node->wall_us());
   wait_ms(100);

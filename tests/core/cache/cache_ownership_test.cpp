@@ -101,16 +101,6 @@ CAF_TEST(a cache that clients shard is emptied only by a change of sharding) {
                     slot_count);
 }
 
-CAF_TEST(only founders can choose the sharding before the cluster version) {
-  auto x = cluster_with_cache(3);
-  alter_keyspace change;
-  change.name = "cache";
-  change.sharding = cache_sharding::client;
-  CAF_CHECK(contains(why(x, change), "covey upgrade finish"));
-  x.keyspaces.front().sharding = cache_sharding::client;
-  CAF_CHECK_EQUAL(why(x, remove_member{id_of(x, "n3")}), "");
-}
-
 CAF_TEST(a slot is released early only by its one known previous owner) {
   auto first = cluster_with_cache(2);
   auto known = ownership(first, nullptr);

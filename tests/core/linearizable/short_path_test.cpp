@@ -127,8 +127,8 @@ CAF_TEST(whole numbers have the text of other real numbers) {
 
 CAF_TEST(only letters of a procedure name may differ in case) {
   const auto& table = redis_data_procedures();
-  CAF_CHECK(table.find("dEl|SaMe") != nullptr);
-  CAF_CHECK(table.find("del\\same") == nullptr);
+  CAF_CHECK(table.find("oBjEcT|EnCoDiNg") != nullptr);
+  CAF_CHECK(table.find("object\\encoding") == nullptr);
 }
 
 CAF_TEST_FIXTURE_SCOPE(short_path_tests, fixture)

@@ -108,7 +108,7 @@ class ClientShardingTest(MemcachedCase):
         wait_until_writable(clients[0])
         self.fill(clients[0], "shared")
         self.assertEqual(self.values(*clients), [{"shared"}] * 3)
-        self.assertNotIn(b"sharding", self.done(cluster.covey("describe")))
+        self.assertIn(b'sharding = "cluster"', self.done(cluster.covey("describe")))
 
 
 if __name__ == "__main__":

@@ -118,7 +118,7 @@ class LongKeysTest(RedisCase):
                 self.assertEqual(client.delete("home", key), 1)
                 self.assertEqual(self.cluster.covey("--keyspace", name, "get", key).code, 1)
 
-    def test_long_keys_wait_for_the_cluster_version(self) -> None:
+    def test_long_keys_work_before_all_founders_have_met(self) -> None:
         cluster = self.cluster = Cluster(3, {"default": PAGES, "cache": {"policy": "cache"}})
         self.own(cluster)
         self.ports = with_redis(cluster, **{"redis.databases": '["default", "cache"]'})
@@ -128,16 +128,11 @@ class LongKeysTest(RedisCase):
         cluster.wait_until_whole()
         clients = self.client(0), self.client(1)
         for client in clients:
-            self.assertIn("limit is 1024", str(reply_or_error(client, "SET", url(0), 1)))
-        cluster["n3"].start()
-        cluster.wait_until_whole()
-        for client in clients:
             wait_until(
                 lambda: reply_or_error(client, "SET", url(0), 1) is True, WAIT_SECONDS, "a write"
             )
-        self.assertEqual(self.client(1, "n2").get(url(0)), "1")
-        cluster["n1"].kill()
-        self.assertEqual(self.client(0, "n2").get(url(0)), "1")
+        for database in 0, 1:
+            self.assertEqual(self.client(database, "n2").get(url(0)), "1")
 
 
 if __name__ == "__main__":

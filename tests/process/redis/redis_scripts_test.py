@@ -179,7 +179,7 @@ class ScriptsTest(LinearizableCase):
         self.assertEqual(text, client.info()["redis_version"])
         self.assertEqual(text, ".".join(map(str, number.to_bytes(3, "big"))))
 
-    def test_a_leaderless_write_replies_with_kinds_that_releases_know(self) -> None:
+    def test_a_leaderless_write_replies_with_the_kinds_of_resp3(self) -> None:
         connection = Connection(self.ports["n1"])
         self.addCleanup(connection.close)
         connection.run(["HELLO", "3"])
@@ -187,7 +187,7 @@ class ScriptsTest(LinearizableCase):
         script = """redis.setresp(3) return {{double = 1.5}, true, {big_number = '7'},
             {verbatim_string = {format = 'txt', string = 'a'}}}"""
         reply: Any = connection.run(["EVAL", script, "1", "k"])
-        self.assertEqual(reply, [b"1.5", ":1", b"7", b"a"])
+        self.assertEqual(reply, [",1.5", "#t", "(7", b"txt:a"])
 
 
 class FailoverTest(LinearizableCase):

@@ -163,6 +163,7 @@ CAF_TEST(an epoch keeps access keys and grants on tables) {
       CAF_CHECK(!decode_epoch(bytes.substr(0, size)));
     CAF_REQUIRE_EQUAL(decide(undo), "");
     now.id = id;
+    now.access.retired = {};
     CAF_CHECK(encode(now) == original);
   }
 }

@@ -67,17 +67,6 @@ CAF_TEST(only a change of the described state refuses a plan) {
     CAF_CHECK(contains(why(after(x, other), set), "changed meanwhile"));
 }
 
-CAF_TEST(an unfinished upgrade stores neither settings nor retired secrets) {
-  auto x = after(make_epoch(), with_password(access_change::verb::add, 0));
-  x = after(x, with_password(access_change::verb::alter, 1));
-  CAF_CHECK(x.access.retired.empty());
-  CAF_CHECK(!why(x, change_settings{{{"log.level", "warn"}}}).empty());
-  access_change revocation;
-  revocation.name = "jobs";
-  revocation.revoked_certificates = {{"jobs", "0a:1b"}};
-  CAF_CHECK(!why(x, revocation).empty());
-}
-
 CAF_TEST(old passwords are forgotten but revoked certificates are not ) {
   auto add = with_password(access_change::verb::add, 0);
   add.revoked_certificates = {{"jobs", "00:0a:1b"}};
@@ -109,24 +98,6 @@ CAF_TEST(a time to live is a risk only if it gets shorter) {
   CAF_CHECK_EQUAL(risks[0].keyspace, "carts");
   auto changes = changed_values(x, shorter);
   CAF_CHECK_EQUAL(changes.at(0), "keyspace carts: ttl-s 60 -> 30");
-}
-
-CAF_TEST(
-  the quota of a table is a risk only if it gets lower during an upgrade) {
-  auto x = make_epoch();
-  auto quota_at_risk = [&x](const char* from, const char* to) {
-    auto y = x;
-    x.keyspaces.front().table_max_mb = from;
-    y.keyspaces.front().table_max_mb = to;
-    auto risks = data_risks(x, y, {});
-    return risks.empty() ? 0 : risks.front().quota_mb;
-  };
-  CAF_CHECK_EQUAL(quota_at_risk("", "orders=1,*=7"), 1U);
-  CAF_CHECK_EQUAL(quota_at_risk("orders=9,*=5", "*=5"), 5U);
-  CAF_CHECK_EQUAL(quota_at_risk("orders=5", "orders=9"), 0U);
-  CAF_CHECK_EQUAL(quota_at_risk("*=5", "orders=5"), 0U);
-  x = finished_epoch();
-  CAF_CHECK_EQUAL(quota_at_risk("", "orders=1,*=7"), 0U);
 }
 
 CAF_TEST(only a new password of a user with retired ones is doubtful) {
