@@ -5,6 +5,7 @@
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/marker_file.hpp"
 #include "covey/storage/migration/store_swap.hpp"
 #include "covey/storage/migration/system_table_copy.hpp"
 #include "covey/storage/runs/run_loader.hpp"

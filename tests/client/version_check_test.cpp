@@ -1,5 +1,6 @@
 #define CAF_SUITE client.version_check
 
+#include "covey/core/base/error_code.hpp"
 #include "covey/messages/status/upgrade_state.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -150,7 +150,7 @@ class Cluster:
             wait_until(lambda node=node: self.knows_versions(node), START_SECONDS, "gossip arrives")
 
     def knows_versions(self, node):
-        """Until then it refuses changes that older nodes could not read. Those report none."""
+        """Whether gossip has brought the rows of all connected members."""
         asked = self.covey("members", "--json", via=node.name)
         return asked.code == 0 and all(
             x.get("version") or x["heartbeat"] > 1 or not x["connected"]
