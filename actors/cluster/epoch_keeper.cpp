@@ -225,7 +225,7 @@ void epoch_keeper_state::propose_own_changes() {
   next_own_change_ms_ = cx_.now_ms() + cx_.config.word_ms;
   if (!queue_.empty())
     return;
-  if (needs_epoch)
+  if (needs_epoch || version_.needs_epoch(*store_.newest()))
     return submit(core::begin_votes_anew{});
   auto moved
     = cx_.node->cluster.addresses.moved(cx_.node->self, *store_.newest());

@@ -61,6 +61,16 @@ core::epoch version_tracker::with_version(core::epoch newest) const {
   return newest;
 }
 
+bool version_tracker::needs_epoch(const core::epoch& newest) const {
+  auto is_removed = [](const core::member& m) {
+    return m.state == core::member_state::removed;
+  };
+  return newest.version == 0
+         && std::any_of(newest.members.begin(), newest.members.end(),
+                        is_removed)
+         && with_version(newest).version != 0;
+}
+
 bool version_tracker::store(uint32_t version) {
   constexpr uint64_t retry_ms = 10'000;
   if (cx_.now_ms() < next_attempt_ms_)

@@ -18,6 +18,10 @@ public:
   /// is how the version of a new cluster enters its epochs, unless a member has
   /// offered a lower one.
   core::epoch with_version(core::epoch newest) const;
+  /// Whether this node should propose an epoch only to record its version. A
+  /// founder of release 0.6.0 decides on no version once a member is removed,
+  /// and its peers would then refuse it.
+  bool needs_epoch(const core::epoch& newest) const;
 
 private:
   /// Returns false if the version is not on disk; a later call retries.

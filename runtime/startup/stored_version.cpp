@@ -39,8 +39,9 @@ uint32_t version_in(const std::optional<storage::member_mark>& mark) {
 directory_age age_of(const std::string& directory, uint32_t stored) {
   if (stored != 0)
     return directory_age::has_version;
-  // A store gets MARKERS before its first write. A swap replaces that file.
+  // Any one of these shows a store, which may have lost the others.
   if (!storage::file_exists(directory + "/" + storage::marker_file::name)
+      && !storage::file_exists(directory + "/" + storage::layout_file)
       && !storage::has_unfinished_swap(directory))
     return directory_age::is_new;
   storage::failure ignored;
@@ -56,9 +57,14 @@ directory_age age_of(const std::string& directory, uint32_t stored) {
 }
 
 storage::failure too_old(const std::string& directory) {
+  storage::failure ignored;
   return "data directory " + directory
          + " has data from before cluster version 0.6.0, and is unchanged: "
-         + std::string{core::too_old_advice};
+         + std::string{core::too_old_advice}
+         + (storage::read_member(directory, ignored)
+              ? ""
+              : "; if the node has only lost its file MEMBER, start only this "
+                "node once with --migrate");
 }
 
 storage::failure write_version(const node_config& config, uint64_t seed_hash,
@@ -90,16 +96,6 @@ storage::failure store_version(const node_config& config, uint64_t seed_hash,
   else if (auto code = errno; code != ENOENT)
     return storage::refused("cannot remove " + marker, code);
   return {};
-}
-
-storage::failure keep_new(const std::string& directory) {
-  auto marker = new_marker_in(directory);
-  storage::failure error;
-  // An old store that has lost its MARKERS must not become new.
-  if (storage::file_exists(marker)
-      || !storage::file_exists(directory + "/" + storage::layout_file))
-    storage::replace_file(marker, starting_mark, error);
-  return error;
 }
 
 storage::failure migrate_version(const node_config& config) {
@@ -154,7 +150,7 @@ std::optional<stored_version> load_version(const node_config& config,
   auto age = age_of(directory, result.current);
   if (age == directory_age::is_new) {
     result.is_new = true;
-    error = keep_new(directory);
+    storage::replace_file(new_marker_in(directory), starting_mark, error);
   } else if (age == directory_age::is_too_old) {
     result.current = core::oldest_cluster_version;
     error = config.migrate ? migrate_version(config) : too_old(directory);

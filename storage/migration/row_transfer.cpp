@@ -10,7 +10,10 @@ namespace {
 
 constexpr size_t transfer_batch_bytes = 1 << 20;
 
-failure unreadable_table(table_id table) {
+failure unreadable_table(table_id table, status why) {
+  if (is_damage(why))
+    return {failure_kind::damage,
+            "table " + table_name(table) + " has a damaged block"};
   return {failure_kind::passing,
           "table " + table_name(table)
             + " cannot be read: check the disk, then restart the node"};
@@ -43,8 +46,9 @@ failure row_source::read(table_id table, std::string from,
       error = sink(key, value);
       return error.empty();
     };
-    if (session_for(table).scan(table, from, to, visit) != status::ok)
-      return unreadable_table(table);
+    if (auto result = session_for(table).scan(table, from, to, visit);
+        result != status::ok)
+      return unreadable_table(table, result);
     if (error.empty() && progress_ && !progress_(rows_, bytes_))
       error = {failure_kind::passing, "it was cancelled"};
     from = std::move(next);
@@ -59,8 +63,9 @@ std::string row_source::first_key(table_id table, const std::string& from,
     result = key;
     return false;
   };
-  if (session_for(table).scan(table, from, {}, visit) != status::ok)
-    error = unreadable_table(table);
+  if (auto outcome = session_for(table).scan(table, from, {}, visit);
+      outcome != status::ok)
+    error = unreadable_table(table, outcome);
   return result;
 }
 

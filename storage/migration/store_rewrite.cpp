@@ -148,14 +148,21 @@ bool changes_shards(const wiredtiger_options& wanted) {
   return stored_shards(wanted.directory) != wanted.shards;
 }
 
-/// The result is never damage, which would set the old store aside.
-failure not_rewritten(const wiredtiger_options& wanted, const failure& why) {
-  return {why.kind == failure_kind::damage ? failure_kind::passing : why.kind,
-          "the store in " + wanted.directory + " was not rewritten "
-            + (changes_shards(wanted)
-                 ? "with " + std::to_string(wanted.shards) + " shards"
-                 : "in the current format")
-            + ", and is unchanged: " + why.text};
+/// The result is never damage, which would set the old store aside although
+/// nearly all of it is intact.
+failure not_rewritten(const wiredtiger_options& wanted, failure why) {
+  if (why.kind == failure_kind::damage)
+    why = why.text
+          + (changes_shards(wanted)
+               ? "; set storage.shards to 0 until the node has repaired that"
+               : "; run coveyd 0.6.0 on this directory until the node has "
+                 "repaired that from the other replicas")
+          + "; alternatively, " + refill_advice;
+  return {why.kind, "the store in " + wanted.directory + " was not rewritten "
+                      + (changes_shards(wanted)
+                           ? "with " + std::to_string(wanted.shards) + " shards"
+                           : "in the current format")
+                      + ", and is unchanged: " + why.text};
 }
 
 } // namespace

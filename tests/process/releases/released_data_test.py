@@ -130,11 +130,19 @@ class ReleasedDataTest(ReleaseCase):
         def files() -> dict[str, int]:
             return {x.name: hash(x.read_bytes()) for x in (self.home / "data/n1").iterdir()}
 
-        before = files()
-        self.start(1, NEW)
-        self.assertEqual(self.running.pop(1).wait(START_SECONDS), 1)
-        self.assertRegex(self.logs(), "covey upgrade finish.*--migrate")
-        self.assertEqual(files(), before)
+        def check() -> None:
+            before = files()
+            self.start(1, NEW)
+            self.assertEqual(self.running.pop(1).wait(START_SECONDS), 1)
+            self.assertRegex(self.logs(), "covey upgrade finish.*--migrate")
+            self.assertEqual(files(), before)
+
+        check()
+        # A directory that has lost a file is old too, and must not be moved aside.
+        markers = self.home / "data/n1/MARKERS"
+        markers.rename(self.home / "MARKERS")
+        check()
+        (self.home / "MARKERS").rename(markers)
 
     def test_a_store_of_the_release_reads_the_same(self) -> None:
         if self.release != releases.RELEASES[-1]:

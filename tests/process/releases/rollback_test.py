@@ -404,6 +404,23 @@ class FoundingTest(VersionCase):
         self.wait_until_finished()
         sample_data.check(self.cluster, "n2", "mixed")
 
+    def test_mixed_founders_agree_on_a_version_after_removing_an_absent_one(self) -> None:
+        self.cluster = ClusterOfAnyVersion(4, {"default": {"policy": "lww"}})
+        self.own(self.cluster)
+        for name, programs in ("n1", BIN), ("n2", self.old), ("n3", BIN):
+            self.start(name, programs)
+        remove = "remove", "n4", "--force"
+        wait_until(lambda: self.cluster.covey(*remove).code == 0, WAIT_SECONDS, "n4 is removed")
+        del self.cluster.nodes["n4"]
+
+        def has_version() -> bool:
+            return bool(self.status("n2")["cluster_version"] == releases.LAST_VERSION)
+
+        wait_until(has_version, WAIT_SECONDS, "the old founder has the version")
+        self.cluster["n2"].terminate()
+        self.start("n2", self.old)
+        self.check_unfinished("n1", "n3")
+
     def check_new_cluster_refuses_old_nodes(self) -> None:
         self.wait_until_finished()
         self.check_old_node_cannot_join()
