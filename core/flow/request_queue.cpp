@@ -30,19 +30,16 @@ request_queue::keyspace_state& request_queue::state_of(uint32_t keyspace) {
   for (auto& x : keyspaces_)
     if (x.id == keyspace)
       return x;
-  auto is_idle = [](const keyspace_state& x) {
+  keyspaces_.remove_if([](const keyspace_state& x) {
     return x.requests == 0;
-  };
-  keyspaces_.erase(
-    std::remove_if(keyspaces_.begin(), keyspaces_.end(), is_idle),
-    keyspaces_.end());
+  });
   return keyspaces_.emplace_back(keyspace_state{keyspace});
 }
 
 void request_queue::add(request& x, uint32_t keyspace, uint64_t lane,
                         std::optional<uint64_t> bytes) {
-  x = {nullptr, lane, bytes, keyspace};
   auto& state = state_of(keyspace);
+  x = {nullptr, lane, bytes, &state};
   ++state.requests;
   auto known = lanes_.empty() ? lanes_.end() : lanes_.find(lane);
   // A place that another lane has left in the bucket must not let a request
@@ -66,50 +63,45 @@ bool request_queue::is_within(const usage& x, const window& room) const {
              && x.bytes + x.reads * average_.bytes() < room.bytes);
 }
 
-request_queue::request* request_queue::take_ready(const window& room,
-                                                  bool has_room) {
+bool request_queue::may_use_reserve(const keyspace_state& x,
+                                    const window& room) const {
   const window reserve{room.requests / reserve_divisor,
                        room.bytes / reserve_divisor};
-  auto may_use_reserve = [&](const keyspace_state& x) {
-    // Refused requests keep their place, or the whole queue would be refused.
-    return !has_retries()
-           && (x.in_flight.requests == 0
-               || (is_within(x.in_flight,
-                             {reserve.requests / 2, reserve.bytes / 2})
-                   && is_within(in_flight_, {room.requests + reserve.requests,
-                                             room.bytes + reserve.bytes})));
-  };
-  for (size_t n = 0; n < keyspaces_.size(); ++n) {
-    turn_ = turn_ + 1 < keyspaces_.size() ? turn_ + 1 : 0;
-    auto& x = keyspaces_[turn_];
-    if (!x.ready.empty() && (has_room || may_use_reserve(x)))
-      return &x.ready.pop_front();
-  }
-  return nullptr;
+  return x.in_flight.requests == 0
+         || (is_within(x.in_flight, {reserve.requests / 2, reserve.bytes / 2})
+             && is_within(in_flight_, {room.requests + reserve.requests,
+                                       room.bytes + reserve.bytes}));
 }
 
 request_queue::request* request_queue::next(const window& room,
                                             uint64_t now_ms) {
   auto has_room = is_within(in_flight_, room);
   request* x = nullptr;
-  if (has_room && has_retries() && retries_.begin()->first <= now_ms) {
-    x = retries_.begin()->second;
-    retries_.erase(retries_.begin());
-  } else {
-    x = take_ready(room, has_room
-                           && in_flight_.requests + retries_.size()
-                                < std::max<size_t>(room.requests, 1));
+  if (has_retries()) {
+    if (has_room && retries_.begin()->first <= now_ms)
+      x = retries_.extract(retries_.begin()).mapped();
+    // Refused requests keep their place, or the whole queue would be refused.
+    else if (!has_room
+             || in_flight_.requests + retries_.size() >= room.requests)
+      return nullptr;
   }
-  if (x != nullptr) {
-    in_flight_.add(*x);
-    state_of(x->keyspace).in_flight.add(*x);
+  for (auto i = keyspaces_.begin(); x == nullptr; ++i) {
+    if (i == keyspaces_.end())
+      return nullptr;
+    if (i->ready.empty() || !(has_room || may_use_reserve(*i, room)))
+      continue;
+    x = &i->ready.pop_front();
+    if (&*i != &keyspaces_.back())
+      keyspaces_.splice(keyspaces_.end(), keyspaces_, i);
   }
+  in_flight_.add(*x);
+  x->keyspace->in_flight.add(*x);
   return x;
 }
 
 void request_queue::leave_window(const request& x) {
   in_flight_.remove(x);
-  state_of(x.keyspace).in_flight.remove(x);
+  x.keyspace->in_flight.remove(x);
 }
 
 bool request_queue::retry(request& x, uint64_t seed, uint64_t now_ms,
@@ -128,12 +120,12 @@ bool request_queue::retry(request& x, uint64_t seed, uint64_t now_ms,
 
 void request_queue::remove(request& x) {
   leave_window(x);
-  --state_of(x.keyspace).requests;
+  --x.keyspace->requests;
   auto own = lanes_.empty() ? lanes_.end() : lanes_.find(x.lane);
   if (own != lanes_.end() && !own->second.waiting.empty()) {
     auto& successor = own->second.waiting.pop_front();
     successor.is_in_lane = x.is_in_lane;
-    state_of(successor.keyspace).ready.push_back(successor);
+    successor.keyspace->ready.push_back(successor);
   } else if (!x.is_in_lane) {
     --bucket_of(x);
   } else if (--own->second.active == 0) {

@@ -8,10 +8,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <optional>
 #include <unordered_map>
-#include <vector>
 
 namespace covey::core {
 
@@ -21,6 +21,8 @@ namespace covey::core {
 /// One that has little in flight may exceed the window, so that a stalled
 /// keyspace cannot starve it. The caller bounds the number of requests it adds.
 class request_queue {
+  struct keyspace_state;
+
 public:
   /// A lane may get up to an eighth less while another one is hot.
   static constexpr size_t max_per_lane = 128;
@@ -36,7 +38,7 @@ public:
     request* next = nullptr;
     uint64_t lane = 0;
     std::optional<uint64_t> bytes;
-    uint32_t keyspace = 0;
+    keyspace_state* keyspace = nullptr;
     uint32_t refusals = 0;
     /// It counts in its lane instead of the lane's bucket.
     bool is_in_lane = false;
@@ -92,7 +94,7 @@ private:
 
   keyspace_state& state_of(uint32_t keyspace);
   bool is_within(const usage& x, const window& room) const;
-  request* take_ready(const window& room, bool has_room);
+  bool may_use_reserve(const keyspace_state& x, const window& room) const;
   uint8_t& bucket_of(const request& x) {
     return buckets_[x.lane % buckets_.size()];
   }
@@ -100,9 +102,8 @@ private:
 
   std::array<uint8_t, 1024> buckets_{};
   std::unordered_map<uint64_t, lane_state> lanes_;
-  std::vector<keyspace_state> keyspaces_;
-  /// The index of the keyspace that has sent last.
-  size_t turn_ = 0;
+  /// In the order of their turns.
+  std::list<keyspace_state> keyspaces_;
   /// By the time they are due.
   std::multimap<uint64_t, request*> retries_;
   usage in_flight_;
