@@ -174,8 +174,9 @@ void sim_cluster::watch_child(host n, child_spec& spec) {
       node.gateways.push_back(caf::actor_cast<gateway_actor>(actor));
     }
     // An fsync takes its time: others go on, and a crash may come first.
+    constexpr size_t max_slow_flush_requests = 64;
     if (name == "flusher")
-      net_.slow_down(actor, options_.flush_time);
+      net_.slow_down(actor, options_.flush_time, max_slow_flush_requests);
     if (is_disk_reader(name))
       net_.slow_down(actor, options_.read_time);
     return actor;

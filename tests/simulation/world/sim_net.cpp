@@ -237,8 +237,10 @@ void sim_net::thaw() {
 }
 
 void sim_net::slow_down(const caf::strong_actor_ptr& actor,
-                        std::chrono::milliseconds longest) {
-  runners_[job_of(actor)].slowness = longest;
+                        std::chrono::milliseconds longest, size_t max_backlog) {
+  auto& x = runners_[job_of(actor)];
+  x.slowness = longest;
+  x.max_backlog = max_backlog;
 }
 
 void sim_net::stall(const caf::strong_actor_ptr& actor,
@@ -284,12 +286,24 @@ bool sim_net::begins_to_block(caf::resumable* job) {
   return true;
 }
 
+namespace {
+
+size_t backlog_of(caf::resumable* job) {
+  auto* actor = dynamic_cast<caf::scheduled_actor*>(job);
+  return actor->peek_at_next_mailbox_element() == nullptr
+           ? 0
+           : actor->mailbox().size();
+}
+
+} // namespace
+
 void sim_net::run_job(size_t i) {
   auto at = sched_.jobs.begin() + static_cast<ptrdiff_t>(i);
   if (blocker_ && begins_to_block(*at))
     return;
   if (auto slow = runners_.find(*at);
-      slow != runners_.end() && slow->second.slowness.count() > 0) {
+      slow != runners_.end() && slow->second.slowness.count() > 0
+      && backlog_of(*at) <= slow->second.max_backlog) {
     auto longest = static_cast<uint64_t>(slow->second.slowness.count());
     slow->second.busy_until
       = now() + std::chrono::milliseconds(random_() % (longest + 1));

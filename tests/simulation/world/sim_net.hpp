@@ -117,9 +117,12 @@ public:
     return true;
   }
   /// Makes an actor that blocks in production take its time: after each message
-  /// it handles none for up to `longest`.
+  /// it handles none for up to `longest`. While more than `max_backlog`
+  /// messages wait, it only collects them for one common job, which takes no
+  /// time.
   void slow_down(const caf::strong_actor_ptr& actor,
-                 std::chrono::milliseconds longest);
+                 std::chrono::milliseconds longest,
+                 size_t max_backlog = SIZE_MAX);
   /// It handles none for so long from now.
   void stall(const caf::strong_actor_ptr& actor,
              std::chrono::milliseconds how_long);
@@ -179,6 +182,7 @@ private:
     time_point busy_until;
     /// Set while the next message takes its time.
     std::optional<blockage> blocked{};
+    size_t max_backlog = SIZE_MAX;
   };
 
   static caf::resumable* job_of(const caf::strong_actor_ptr& actor);
