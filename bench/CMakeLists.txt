@@ -1,15 +1,13 @@
 # Programs that measure. They stand beside coveyd and covey in the build folder.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-add_executable(covey_ring_balance ring_balance.cpp)
-target_link_libraries(covey_ring_balance PRIVATE covey_core covey_options)
 if(COVEY_FUZZ)
   return()
 endif()
 
 # covey-bench; the library is what its tests link.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER sources EXCLUDE REGEX "/(main|ring_balance|storm)\\.cpp$")
+list(FILTER sources EXCLUDE REGEX "/(main|storm)\\.cpp$")
 add_library(covey_load STATIC ${sources})
 set_target_properties(covey_load PROPERTIES UNITY_BUILD ${COVEY_UNITY})
 target_link_libraries(covey_load PUBLIC covey_command PRIVATE covey_options)

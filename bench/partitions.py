@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
-"""Measures failover and idle cost of a linearizable keyspace on three local nodes.
+"""Measures the failover of a linearizable keyspace on three local nodes.
 
-Failover: a client increments a counter through a follower's Redis port, one request at a
+A client increments a counter through a follower's Redis port, one request at a
 time, while the leader is killed, paused or stopped. The report shows the longest wait
 between two successful replies, and the number of failed requests.
-
-Idle cost: the CPU time and memory of the largest node, before and after a keyspace with
-many partitions is added and has elected its leaders.
 """
 
 import argparse
@@ -22,7 +19,6 @@ from typing import Any
 import checkout  # noqa: F401
 from tables import Table
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
-from tests.harness.resources import cpu_seconds, memory_mb
 from tests.harness.resp import Connection
 
 FAULTS = {
@@ -96,41 +92,14 @@ def failovers(cluster: Any, rounds: int) -> Table:
     return table
 
 
-def resident_mb(node: Any) -> int:
-    return memory_mb(node, "VmRSS")
-
-
-def print_idle_cost(cluster: Any, count: int, seconds: int) -> None:
-    wait_until_healthy(cluster, count)
-    time.sleep(SETTLE_SECONDS)
-    before = [cpu_seconds(x) for x in cluster]
-    time.sleep(seconds)
-    used = max(cpu_seconds(x) - start for x, start in zip(cluster, before))
-    memory = max(map(resident_mb, cluster))
-    print(f"| {count:,} | {100 * used / seconds:.2f} | {memory} |", flush=True)
-
-
-def measure(cluster: Any, asked: argparse.Namespace) -> None:
-    print(failovers(cluster, asked.rounds), flush=True)
-    print("\n| Idle partitions | CPU, % of a core | Memory, MB |\n| --- | --- | --- |")
-    print_idle_cost(cluster, 1, asked.idle_seconds)
-    options = "--policy", "linearizable", "--partitions", asked.partitions
-    added = cluster.covey("keyspace", "add", "idle", *options)
-    if added.code != 0:
-        raise SystemExit(f"partitions: {added.err}")
-    print_idle_cost(cluster, 1 + asked.partitions, asked.idle_seconds)
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--rounds", type=int, default=3, help="failovers of each kind")
-    parser.add_argument("--partitions", type=int, default=1024)
-    parser.add_argument("--idle-seconds", type=int, default=20)
     asked = parser.parse_args()
     with linearizable_cluster() as cluster:
-        measure(cluster, asked)
+        print(failovers(cluster, asked.rounds))
 
 
 if __name__ == "__main__":
