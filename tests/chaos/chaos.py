@@ -20,8 +20,9 @@ import time
 
 import checkout  # noqa: F401
 from clients import Load
-from faults import KINDS, LOAD, SHORT, ChaosCluster
+from faults import KINDS, LOAD, SHORT, SMALL_DISK_MB, ChaosCluster, Incident
 from tests.harness.cluster import be_quick, wait_until
+from tests.harness.injectors import check_running, watch
 
 NODES = 5
 RECOVERY_SECONDS = 60
@@ -56,17 +57,16 @@ class Run:
         if self.options.short:
             self.random.shuffle(kinds)
             for kind in kinds:
-                yield [KINDS[kind](self.cluster, self.random)]
+                yield [Incident(kind, self.cluster, self.random)]
             return
         until = time.monotonic() + self.options.seconds
         while time.monotonic() < until:
-            first = KINDS[self.random.choice(kinds)](self.cluster, self.random)
+            first = Incident(self.random.choice(kinds), self.cluster, self.random)
             faults = [first]
             others = [x for x in kinds if not KINDS[x].alone]
-            if not first.alone and others and self.random.random() < 0.3:
-                taken = [x.name for x in first.nodes]
-                second = KINDS[self.random.choice(others)]
-                faults.append(second(self.cluster, self.random, taken))
+            if not first.kind.alone and others and self.random.random() < 0.3:
+                second = self.random.choice(others)
+                faults.append(Incident(second, self.cluster, self.random, first.names))
             yield faults
 
     def load_command(self):
@@ -94,15 +94,15 @@ class Run:
         text = "; ".join(x.text for x in faults)
         self.load.label = text
         tell(injected, text)
-        for fault in faults:
-            fault.inject()
-        hold_s = max(x.hold_s for x in faults)
+        for incident in faults:
+            incident.fault.inject()
+        hold_s = max(x.kind.hold_s for x in faults)
         if self.options.short:
-            self.hold(min(hold_s, SHORT_HOLD_SECONDS))
+            watch(self.cluster, min(hold_s, SHORT_HOLD_SECONDS))
         else:
-            self.hold(hold_s * self.random.uniform(1, MOST_HOLD))
-        for fault in faults:
-            fault.heal()
+            watch(self.cluster, hold_s * self.random.uniform(1, MOST_HOLD))
+        for incident in faults:
+            incident.fault.heal()
         healed = self.load.time()
         tell(healed, "healed")
         self.load.label = "after: " + text
@@ -110,18 +110,12 @@ class Run:
         tell(recovered, f"recovered, {recovered - healed:.1f} s later")
         self.windows.append((text, injected, healed, recovered))
 
-    def hold(self, seconds):
-        until = time.monotonic() + seconds
-        while time.monotonic() < until:
-            self.cluster.check_running()
-            time.sleep(0.05)
-
     def recover(self, since):
         """All nodes see each other, and a whole second without a failure has passed."""
         self.cluster.wait_until_whole()
 
         def whole_second():
-            self.cluster.check_running()
+            check_running(self.cluster)
             after = [x for x in self.load.seconds if x["second"] >= math.ceil(since)]
             good = [x["second"] for x in after if x["ok"] and not x["failed"]]
             return good and [good[0]]
@@ -131,7 +125,7 @@ class Run:
 
     def rest(self):
         self.load.label = ""
-        self.hold(SHORT_CALM_SECONDS if self.options.short else CALM_SECONDS)
+        watch(self.cluster, SHORT_CALM_SECONDS if self.options.short else CALM_SECONDS)
 
     def report(self, verdict):
         print("\nfaults: injected at, for how long, until recovered; requests meanwhile")
@@ -233,11 +227,11 @@ def chaos(options):
     try:
         disk = "a small tmpfs"
         if os.environ.get("COVEY_CHAOS_MOUNTS"):
-            refused = cluster.mount_small_disk(cluster[f"n{NODES}"])
+            refused = cluster.disks[f"n{NODES}"].mount(SMALL_DISK_MB)
         else:
-            refused = "no mount namespace of our own"
+            refused = "there is no mount namespace of our own"
         if refused:
-            disk = f"pretended (statvfs), since there is {refused}"
+            disk = f"pretended (statvfs), since {refused}"
         print(f"chaos: {NODES} nodes, seed {options.seed}; the full disk is {disk}", flush=True)
         cluster.start()
         verdict = run.run()

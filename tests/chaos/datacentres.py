@@ -22,14 +22,14 @@ import checkout  # noqa: F401
 import far_report
 import merge_checks
 import raft_checks
-import wide_area
 from clients import Load
 from far_cluster import CENTRES, FarCluster
 from far_faults import KINDS, FarFault
 from merge_load import MergeLoad
 from raft_load import RaftLoad
-from tests.harness import skips
+from tests.harness import skips, wide_area
 from tests.harness.cluster import be_quick, wait_until
+from tests.harness.injectors import check_running, watch
 
 # Nodes without their disks copy one after the other.
 RECOVERY_SECONDS = 1800
@@ -75,12 +75,12 @@ class Run:
         wait_until(self.is_served, RECOVERY_SECONDS, "the clients have their connections")
         self.began = self.times()
         self.merging.start()
-        self.hold(self.options.calm_s)
+        watch(self.cluster, self.options.calm_s)
         kinds = self.options.only or list(KINDS)
         for _ in range(self.options.rounds):
             for kind in self.random.sample(kinds, len(kinds)):
                 self.step(KINDS[kind](self.cluster, self.loads, self.merging, self.random))
-                self.hold(self.options.calm_s)
+                watch(self.cluster, self.options.calm_s)
         self.times("pause")
         self.merging.stop()
         self.counting.wait_for_progress(CENTRES)
@@ -102,14 +102,14 @@ class Run:
         tell(fault.text)
         injected = self.times()
         before = time.monotonic()
-        fault.inject()
-        in_effect = time.monotonic()
-        self.hold(self.options.hold_s)
-        self.counting.wait_for_progress(fault.connected)
-        self.merging.use_new_collections()
-        if fault.isolates:
-            self.isolations.append(merge_checks.Period(fault.centre, in_effect, time.monotonic()))
-        fault.heal()
+        with fault.prepare():
+            in_effect = time.monotonic()
+            watch(self.cluster, self.options.hold_s)
+            self.counting.wait_for_progress(fault.connected)
+            self.merging.use_new_collections()
+            if fault.isolates:
+                period = merge_checks.Period(fault.centre, in_effect, time.monotonic())
+                self.isolations.append(period)
         tell("healed")
         healed = time.monotonic()
         wait_until(self.is_whole, RECOVERY_SECONDS, "all nodes serve again")
@@ -121,19 +121,8 @@ class Run:
         silenced = fault.centre if fault.silences else ""
         self.windows.append(far_report.Window(fault.text, silenced, injected, recovered))
 
-    def hold(self, seconds: float) -> None:
-        until = time.monotonic() + seconds
-        while time.monotonic() < until:
-            self.check_running()
-            time.sleep(0.05)
-
-    def check_running(self) -> None:
-        for node in self.cluster:
-            if node.ended_by_itself():
-                raise AssertionError(f"{node.name} ended by itself: {node.process.returncode}")
-
     def is_whole(self) -> bool:
-        self.check_running()
+        check_running(self.cluster)
         return all(self.cluster.sees_all(x) for x in self.cluster)
 
     def failures(self) -> list[str]:

@@ -10,7 +10,7 @@ import checkout  # noqa: F401
 from faults import LOAD
 from tests.harness.cluster import COVEY, PROMPT_STOP_SECONDS, Certificates, Cluster, run_program
 from tests.harness.node import Node
-from wide_area import Place, WideArea
+from tests.harness.wide_area import Place, WideArea
 
 PORT = 7101
 REDIS_PORT = 6379
@@ -117,9 +117,8 @@ class FarCluster(Cluster):
 
     def close(self) -> None:
         """Ends everything; the logs stay."""
+        self.kill_all()
         for node in self:
-            if node.process:
-                node.kill()
             shutil.rmtree(node.data, ignore_errors=True)
         self.area.close()
         self.certificates.close()

@@ -1,15 +1,16 @@
 """What can happen to a data centre, or to the line between two."""
 
 import random
-import shutil
-import signal
 from typing import Any
 
 import checkout  # noqa: F401
 from clients import Load
 from far_cluster import CENTRES, FarCluster
 from merge_load import MergeLoad
+from tests.harness import injectors
 from tests.harness.cluster import wait_until
+from tests.harness.injectors import Fault
+from tests.harness.wide_area import degrade
 
 # Until the others have what a data centre has acknowledged.
 COPY_SECONDS = 60
@@ -41,34 +42,25 @@ class FarFault:
         """The data centres that reach every leader that a majority can elect."""
         return set(CENTRES) - {self.centre}
 
-    def inject(self) -> None:
+    def prepare(self) -> Fault:
+        """Returns the fault once it may be injected."""
         raise NotImplementedError
-
-    def heal(self) -> None:
-        for line in self.lines:
-            line.heal()
 
 
 class CutOff(FarFault):
     words = "{} is cut off from the others"
     isolates = True
 
-    def inject(self) -> None:
-        for line in self.lines:
-            line.cut()
+    def prepare(self) -> Fault:
+        return degrade(self.lines, 1, 100)
 
 
 class Freeze(FarFault):
     words = "all nodes of {} are frozen (SIGSTOP)"
     silences = True
 
-    def inject(self) -> None:
-        for node in self.cluster.nodes_of(self.centre):
-            node.freeze()
-
-    def heal(self) -> None:
-        for node in self.cluster.nodes_of(self.centre):
-            node.thaw()
+    def prepare(self) -> Fault:
+        return injectors.pause(*self.cluster.nodes_of(self.centre))
 
 
 class LoseDisks(FarFault):
@@ -77,16 +69,11 @@ class LoseDisks(FarFault):
     words = "all nodes of {} are killed, and their disks are lost"
     silences = True
 
-    def inject(self) -> None:
+    def prepare(self) -> Fault:
         self.loads[self.centre].time("pause")
-        nodes = self.cluster.nodes_of(self.centre)
         wait_until(self.others_have_it, COPY_SECONDS, f"the others have what {self.centre} has")
         self.copy_mergeable_keys()
-        for node in nodes:
-            node.signal(signal.SIGKILL)
-        for node in nodes:
-            node.wait()
-            shutil.rmtree(node.data)
+        return injectors.wipe(*self.cluster.nodes_of(self.centre))
 
     def copy_mergeable_keys(self) -> None:
         """All data centres write these keys, so the nodes are equal only while all pause."""
@@ -104,10 +91,6 @@ class LoseDisks(FarFault):
         """The keys that clients of this data centre write."""
         return self.cluster.is_equal(f"chaos-{self.centre}")
 
-    def heal(self) -> None:
-        for node in self.cluster.nodes_of(self.centre):
-            node.start()
-
 
 class LineFault(FarFault):
     delay_factor = 1.0
@@ -122,8 +105,8 @@ class LineFault(FarFault):
         ends = self.line.ends if self.loss_percent == 100 else ()
         return set(CENTRES) - {x.name for x in ends}
 
-    def inject(self) -> None:
-        self.line.set(self.line.delay_ms * self.delay_factor, self.loss_percent)
+    def prepare(self) -> Fault:
+        return degrade([self.line], self.delay_factor, self.loss_percent)
 
 
 class CutLine(LineFault):

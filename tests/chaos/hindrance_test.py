@@ -5,7 +5,7 @@ import random
 import unittest
 
 import checkout  # noqa: F401
-from faults import ChaosCluster, CutOff, Deaf, FullDisk, Mute, PowerCutOfAll, Slow, StalledDisk
+from faults import ChaosCluster, Incident
 from tests.harness.cluster import ProcessTest, wait_until
 
 REACTION_SECONDS = 60
@@ -20,9 +20,9 @@ class HindranceTest(ProcessTest):
         self.addCleanup(self.cluster.end)
         self.cluster.start()
 
-    def fault(self, kind):
+    def incident(self, kind):
         others = [x for x in self.cluster.nodes if x != "n3"]
-        return kind(self.cluster, random.Random(1), others)
+        return Incident(kind, self.cluster, random.Random(1), others)
 
     def put_on_all(self, *options):
         return self.cluster.covey("put", "key", "v", "--consistency", "ALL", *options)
@@ -46,24 +46,22 @@ class HindranceTest(ProcessTest):
         self.cluster.wait_until_whole()
 
     def test_a_node_that_is_cut_off_is_missed_until_it_is_healed(self):
-        self.check_is_missed(self.fault(CutOff))
+        self.check_is_missed(self.incident("cut-off").fault)
 
     def test_a_node_that_nobody_hears_is_missed(self):
-        self.check_is_missed(self.fault(Mute))
+        self.check_is_missed(self.incident("mute").fault)
 
     def test_a_node_that_hears_nobody_does_not_take_writes(self):
-        self.check_bites_and_heals(self.fault(Deaf))
+        self.check_bites_and_heals(self.incident("deaf").fault)
 
     def test_links_slower_than_the_timeout_hold_up_writes(self):
-        fault = self.fault(Slow)
-        fault.delay_s = 5
-        self.check_bites_and_heals(fault)
+        self.check_bites_and_heals(self.incident("slow").slow(delay_s=5))
 
     def test_a_disk_whose_syncs_do_not_return_holds_up_writes(self):
-        self.check_bites_and_heals(self.fault(StalledDisk))
+        self.check_bites_and_heals(self.incident("stalled-disk").fault)
 
     def test_a_full_disk_refuses_writes(self):
-        fault = self.fault(FullDisk)
+        fault = self.incident("full-disk").fault
         fault.inject()
         log = self.cluster["n3"].log_text
         wait_until(lambda: "refuses writes" in log(), REACTION_SECONDS, "n3 refuses writes")
@@ -73,7 +71,7 @@ class HindranceTest(ProcessTest):
 
     def test_a_power_cut_takes_what_was_not_synced_and_nothing_else(self):
         self.done(self.put_on_all())
-        fault = PowerCutOfAll(self.cluster, random.Random(1))
+        fault = Incident("power", self.cluster, random.Random(1)).fault
         fault.inject()
         fault.heal()
         self.cluster.wait_until_whole()

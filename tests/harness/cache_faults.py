@@ -7,45 +7,38 @@ is back, a new process reads the keys.
 
 import contextlib
 import itertools
-import signal
-import subprocess
+import tempfile
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
-from tests.harness import memcached
+from tests.harness import injectors, memcached
 from tests.harness.cache_apps import Application, for_each, running_applications, started_processes
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.failover import running_haproxy
-from tests.harness.node import is_listening
+from tests.harness.node import Node, is_listening
 
-FAULTS = {"kill": signal.SIGKILL, "pause": signal.SIGSTOP, "restart": signal.SIGTERM}
+FAULTS: dict[str, Callable[[Node], injectors.Fault]] = {
+    "kill": injectors.kill,
+    "pause": injectors.pause,
+    "restart": injectors.restart,
+}
 PAUSE_SECONDS = 6
 # In this time, the libraries that can do so give up on a server.
 GIVING_UP_SECONDS = 4
 MARKERS = memcached.SPREAD_KEYS
 
 
-class MemcachedServer:
-    """Has the few methods of a covey node that a fault needs."""
-
-    def __init__(self, port: int) -> None:
+class MemcachedServer(Node):
+    def __init__(self, port: int, home: Path) -> None:
+        super().__init__(f"memcached-{port}", port, home)
         self.knobs = {"memcached.port": port}
-        self.start()
 
-    def start(self) -> None:
-        port = memcached.port_of(self)
-        self.process = subprocess.Popen(memcached.reference_command(port))
-        wait_until(lambda: is_listening(port), memcached.WAIT_SECONDS, "memcached listens")
-
-    def wait(self) -> None:
-        self.process.wait()
-
-    def close(self) -> None:
-        self.process.kill()
-        self.wait()
+    def command(self, **replaced: Any) -> list[str]:
+        return memcached.reference_command(self.port)
 
 
 @dataclass
@@ -67,14 +60,17 @@ class Outcome:
     stale: dict[str, set[str]]
     # The `MARKERS` that have survived. They were stored before the fault, on each listed server.
     kept: set[tuple[int, str]]
-    # From the fault until another node could store every key; 0 without a failover.
-    failover_seconds: float
 
 
 @contextlib.contextmanager
 def memcached_servers(ports: list[int]) -> Iterator[Servers]:
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(contextlib.closing(MemcachedServer(x))) for x in ports]
+        home = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        nodes = [MemcachedServer(x, home) for x in ports]
+        for node in nodes:
+            node.start()
+            stack.callback(lambda x: x.process and x.kill(), node)
+            wait_until(lambda: is_listening(node.port), memcached.WAIT_SECONDS, "memcached listens")
         yield Servers(nodes, ports)
 
 
@@ -173,20 +169,16 @@ def reconnect(process: Application) -> None:
 
 
 def run_fault(servers: Servers, fault: str) -> Outcome:
-    victim, seconds = servers.nodes[0], 0.0
-    resume = threading.Timer(PAUSE_SECONDS, victim.process.send_signal, [signal.SIGCONT])
+    inject, heal = FAULTS[fault](servers.nodes[0])
+    resume = threading.Timer(PAUSE_SECONDS, heal)
     with running_applications(servers.ports, runs_checks=False) as first:
         with started_processes(servers.ports) as second:
             store_markers(servers)
-            start = time.monotonic()
-            victim.process.send_signal(FAULTS[fault])
+            inject()
             if fault == "pause":
                 resume.start()
-            else:
-                victim.wait()
             if servers.fails_over():
                 wait_until_serving(memcached.port_of(servers.nodes[1]))
-                seconds = time.monotonic() - start
             # With one address, only the writes that reach a server count.
             if servers.fails_over() or (fault == "pause" and len(servers.ports) == 1):
                 for_each(second, reconnect)
@@ -197,8 +189,8 @@ def run_fault(servers: Servers, fault: str) -> Outcome:
     if fault == "pause":
         resume.join()
     else:
-        victim.start()
+        heal()
     wait_for_return(servers)
     with started_processes(servers.ports) as readers:
         stale = {x.name: {key for key in x.keys if x.ask(key) == "old"} for x in readers}
-    return Outcome(stale, find_markers(servers), seconds)
+    return Outcome(stale, find_markers(servers))

@@ -8,6 +8,7 @@ until the connection is given up. New connections wait likewise. Needs no privil
 """
 
 import collections
+import functools
 import heapq
 import itertools
 import selectors
@@ -15,7 +16,9 @@ import socket
 import struct
 import threading
 import time
+from collections.abc import Iterable
 
+from tests.harness.node import Node
 from tests.harness.programs import BIN
 
 HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"
@@ -99,6 +102,11 @@ class Links:
             ),
             "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
         }
+
+    def attach(self, node: Node, pairs: Iterable[tuple[str, str]]) -> None:
+        """Gives the node its `environment`. Its proxies accept connections only while it runs."""
+        node.environment |= self.environment(node.name, pairs)
+        node.on_running = functools.partial(self.listen, node.name)
 
     def cut(self, *pairs):
         self.change(pairs, "cut", True)

@@ -63,6 +63,8 @@ class Node:
         self.process = None
         # Where the log of the last start begins.
         self.log_start = 0
+        # Called with True before each start, and with False once the exit has been awaited.
+        self.on_running = lambda is_running: None
 
     def command(self, **replaced):
         knobs = self.knobs | replaced
@@ -78,6 +80,7 @@ class Node:
 
     def start(self, *flags):
         assert self.process is None, f"{self.name} runs already"
+        self.on_running(True)
         with open(self.log, "ab") as log:
             self.log_start = log.tell()
             command = self.command()
@@ -133,6 +136,8 @@ class Node:
             raise AssertionError(
                 f"{self.name} does not stop within {self.stop_seconds} s"
             ) from None
+        finally:
+            self.on_running(False)
 
     def freeze(self):
         """Waits until all threads have stopped: on a busy machine, they outrun the signal."""

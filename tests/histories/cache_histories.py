@@ -22,8 +22,10 @@ from time import monotonic
 from typing import Any
 
 from nemesis import FAULTS, changes_finish, inject
-from testbed import DATABASES, UNSHARE, IsolatedNode, Testbed, can_isolate
+from testbed import DATABASES, Testbed
+from tests.harness.bridge import UNSHARE, can_isolate
 from tests.harness.cluster import wait_until
+from tests.harness.injectors import both_ways
 
 KEYS = [f"key{i}" for i in range(24)]
 MIN_HITS = 100
@@ -125,28 +127,22 @@ async def fail_over_and_return(cluster: Testbed) -> None:
         await asyncio.to_thread(wait_until, has_count, REMOVAL_SECONDS, f"{count} are suspended")
 
     await wait_for_suspended(0)
-    links = [link for other in others for link in ((node, other), (other, node))]
-    for x, y in links:
-        x.block(y)
-    await wait_for_suspended(1)
-    await asyncio.sleep(4)
-    for x, y in links:
-        x.unblock(y)
+    with cluster.bridge.cut(both_ways([node], others)):
+        await wait_for_suspended(1)
+        await asyncio.sleep(4)
     await wait_for_suspended(0)
 
 
 async def remove_while_cut_off(cluster: Testbed) -> None:
     """A new node joins first, so that enough members remain."""
-    node: IsolatedNode = cluster.members[-1]
+    node = cluster.members[-1]
     new = cluster.add_joiner(f"n{len(cluster.nodes) + 1}", via=node.name)
     new.start()
     await cluster.serves(new)
     await changes_finish(cluster)
     await asyncio.sleep(3)
     cluster.members[-1] = new
-    for other in cluster.members:
-        node.block(other)
-        other.block(node)
+    cluster.bridge.cut(both_ways([node], cluster.members)).inject()
     deadline = monotonic() + REMOVAL_SECONDS
     via = cluster.members[0].name
     while (await asyncio.to_thread(cluster.covey, "remove", node.name, "--no-wait", via=via)).code:

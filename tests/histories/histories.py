@@ -26,8 +26,9 @@ from history import POLICIES, SPANNING, History
 from nemesis import FAULTS, inject
 from recording_client import Client
 from reshaper import Reshaper
-from testbed import UNSHARE, Testbed, can_isolate
+from testbed import Testbed
 from tests.harness import skips
+from tests.harness.bridge import UNSHARE, can_isolate
 from verdict import Verdict
 from workloads import WORKLOADS
 

@@ -1,30 +1,32 @@
-"""Faults: each function injects one, on one node, and heals it."""
+"""The victims and durations of faults. Each function injects one fault and heals it."""
 
 import asyncio
 import json
 import random
 from collections.abc import Awaitable, Callable
+from concurrent.futures import ThreadPoolExecutor
 from time import monotonic
 from typing import Any
 
-from testbed import IsolatedNode, RedisNode, Testbed
+from testbed import RedisNode, Testbed
+from tests.harness import clocks, injectors
 
 CHANGE_SECONDS = 180
+# A node dies with the thread that started it, and asyncio's threads end before the cluster does.
+FAULT_THREAD = ThreadPoolExecutor(1)
 
 
-async def kill(cluster: Testbed, node: RedisNode) -> None:
-    await asyncio.to_thread(node.kill)
-    await asyncio.sleep(random.uniform(0.5, 4))
-    node.start()
+async def act(action: Callable[..., object], *arguments: object) -> None:
+    await asyncio.get_running_loop().run_in_executor(FAULT_THREAD, action, *arguments)
 
 
-async def pause(cluster: Testbed, node: RedisNode) -> None:
-    node.freeze()
-    await asyncio.sleep(random.uniform(2, 6))
-    node.thaw()
+async def hold(fault: injectors.Fault, min_seconds: float, max_seconds: float) -> None:
+    await act(fault.inject)
+    await asyncio.sleep(random.uniform(min_seconds, max_seconds))
+    await act(fault.heal)
 
 
-async def cut(cluster: Testbed, node: IsolatedNode) -> None:
+async def cut(cluster: Testbed, node: RedisNode) -> None:
     """Partitions a minority from the rest, or cuts one link. Clients reach every node."""
     others = [x for x in cluster.shuffled() if x is not node]
     companions = random.randrange(len(others) // 2)
@@ -32,10 +34,7 @@ async def cut(cluster: Testbed, node: IsolatedNode) -> None:
     if random.random() < 0.3:
         near, far = near[:1], far[:1]
     cluster.note(f"{[x.name for x in near]} cannot reach {[x.name for x in far]}")
-    links = [link for x in near for y in far for link in ((x, y), (y, x))]
-    await asyncio.gather(*(asyncio.to_thread(x.block, y) for x, y in links))
-    await asyncio.sleep(random.uniform(2, 6))
-    await asyncio.gather(*(asyncio.to_thread(x.unblock, y) for x, y in links))
+    await hold(cluster.bridge.cut(injectors.both_ways(near, far)), 2, 6)
 
 
 async def membership(cluster: Testbed) -> Any:
@@ -44,18 +43,18 @@ async def membership(cluster: Testbed) -> Any:
 
 async def skew(cluster: Testbed, node: RedisNode) -> None:
     """The clock of a running node jumps by seconds, and then by an hour the other way."""
-    await node.set_clock("+0")
+    await act(clocks.skew, node, "+0")
     await cluster.serves(node)
     for offset in random.choice([("+3", "-1h"), ("-3", "+1h")]):
         cluster.note(f"the clock of {node.name} is at {offset}")
-        await node.set_clock(offset)
+        await act(clocks.skew, node, offset)
         await asyncio.sleep(random.uniform(2, 3))
     deadline = monotonic() + CHANGE_SECONDS
     while not any(x["clock_off"] for x in (await membership(cluster))["members"]):
         if monotonic() > deadline:
             raise AssertionError(f"no node notices the clock of {node.name}")
         await asyncio.sleep(0.5)
-    await node.set_clock("+0")
+    await act(clocks.skew, node, "+0")
 
 
 async def changes_finish(cluster: Testbed) -> None:
@@ -81,8 +80,8 @@ async def member(cluster: Testbed, node: RedisNode) -> None:
 
 
 FAULTS: dict[str, Callable[[Testbed, Any], Awaitable[None]]] = {
-    "kill": kill,
-    "pause": pause,
+    "kill": lambda _, node: hold(injectors.kill(node), 0.5, 4),
+    "pause": lambda _, node: hold(injectors.pause(node), 2, 6),
     "cut": cut,
     "member": member,
     # Last, because libfaketime slows its nodes for the rest of the run.

@@ -1,16 +1,15 @@
 """The soak test's cluster: three data centres that start on the previous release."""
 
 import contextlib
-import errno
 import itertools
 import os
 import shutil
-import subprocess
 from pathlib import Path
 from typing import Any
 
 from tests.harness import memcached, releases
 from tests.harness.any_version import NodeOfAnyVersion
+from tests.harness.disks import Disk
 from tests.harness.links import Links
 from tests.harness.node import PORT_POOL
 from tests.harness.preset_cluster import FlagsNode, PresetCluster
@@ -33,40 +32,6 @@ SHORT_INTERVALS = {"storage.scrub-interval-s": 60, "storage.erase-interval-s": 6
 
 class SoakNode(NodeOfAnyVersion, FlagsNode):
     workers = 1
-
-
-class Disk:
-    """A file system for one node, in the test's own mount namespace."""
-
-    def __init__(self, root: Path) -> None:
-        self.root = root
-        # While these files exist, syncs hang or are slow. See tests/chaos/hindrance.c.
-        self.hung, self.slow = root.with_suffix(".hung"), root.with_suffix(".slow")
-        root.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m", "none", root], check=True)
-
-    def resize(self, megabytes: int) -> None:
-        subprocess.run(["mount", "-o", f"remount,size={megabytes}m", self.root], check=True)
-
-    def leave_free(self, megabytes: int) -> None:
-        self.resize((shutil.disk_usage(self.root).used >> 20) + megabytes)
-
-    def fill(self) -> None:
-        """Takes every free block, so that writes fail with ENOSPC."""
-        with open(self.root / "filler", "ab", buffering=0) as filler:
-            try:
-                while filler.write(bytes(1 << 20)):
-                    pass
-            except OSError as error:
-                if error.errno != errno.ENOSPC:
-                    raise
-
-    def make_room(self) -> None:
-        (self.root / "filler").unlink(missing_ok=True)
-        self.resize(DISK_MB)
-
-    def close(self) -> None:
-        subprocess.run(["umount", "--lazy", self.root], check=True)
 
 
 class SecureCluster(PresetCluster):
@@ -115,6 +80,8 @@ class Deployment(SecureCluster):
             for setting in "join", *memcached.PATIENT:
                 del node.knobs[setting]
             disk = self.disks[node.name]
+            error = disk.mount(DISK_MB)
+            assert not error, error
             node.data = disk.root / "data"
             node.knobs |= {
                 "node.data-directory": node.data,
@@ -128,9 +95,8 @@ class Deployment(SecureCluster):
                 # fill this one, because it is smaller than the quota of db1 in cluster.conf.
                 "storage.cache-mb": 16,
             }
-            node.environment = self.links.environment(node.name, FAR_PAIRS)
-            node.environment["COVEY_CHAOS_STALL"] = str(disk.hung)
-            node.environment["COVEY_CHAOS_SLOW"] = str(disk.slow)
+            self.links.attach(node, FAR_PAIRS)
+            node.environment |= disk.environment
         self.spare.knobs |= SHORT_INTERVALS
         self.old_program = str(self.home / "release/coveyd")
         self.description = shutil.copy(Path(__file__).with_name("cluster.conf"), self.home)
@@ -140,7 +106,6 @@ class Deployment(SecureCluster):
         releases.install(RELEASE, self.home / "release")
         for node in self:
             node.program = self.old_program
-            self.links.listen(node.name, True)
         self.start()
         self.wait_until_may_stop(self["n1"])
         (self.home / "password").write_text(PASSWORD)
@@ -178,14 +143,8 @@ class Deployment(SecureCluster):
         self.run("keyspace", "split", "dynamodb", "--after", os.fsdecode(items[len(items) // 2]))
 
     def start_node(self, node: Any) -> None:
-        self.links.listen(node.name, True)
         node.start()
         self.wait_until_whole()
-
-    def kill(self, node: Any) -> None:
-        assert not node.ended_by_itself(), f"{node.name} has crashed"
-        node.kill()
-        self.links.listen(node.name, False)
 
     def lines_of(self, node: Any) -> list[tuple[str, str]]:
         """Both directions of all lines between the node's data centre and the others."""
@@ -204,4 +163,4 @@ class Deployment(SecureCluster):
                 stack.callback(disk.close)
             stack.callback(self.terminate_all)
             for disk in self.disks.values():
-                disk.hung.unlink(missing_ok=True)
+                disk.markers["STALL"].unlink(missing_ok=True)

@@ -12,8 +12,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from tests.harness import sorted_runs
+from tests.harness import injectors, sorted_runs
 from tests.harness.dynamodb_sdk import Worker, stop_workers
+from tests.harness.injectors import Fault
 from tests.harness.programs import wait_until
 from checks import Alert
 from deployment import CENTRES, ROUND_TRIP_MS, WAIT_SECONDS, Deployment
@@ -56,44 +57,42 @@ def clients_of(node: Any) -> str:
     return f".* on {node.name}"
 
 
+def down(site: Site, node: Any, fault: Fault) -> Iterator[str]:
+    alert = site.allow_down(node)
+    with fault:
+        site.monitoring.wait_for_report(alert, f"Down: {node.name}", node)
+        yield clients_of(node)
+
+
 @contextmanager
 def kill(site: Site, node: Any) -> Iterator[str]:
-    alert = site.allow_down(node)
-    site.cluster.kill(node)
-    site.monitoring.wait_for_report(alert, f"Down: {node.name}", node)
-    yield clients_of(node)
-    site.cluster.start_node(node)
+    yield from down(site, node, injectors.kill(node))
+    site.cluster.wait_until_whole()
 
 
 @contextmanager
 def lose_machine(site: Site, node: Any) -> Iterator[str]:
     """The replacement has the same name and an empty disk."""
-    with kill(site, node) as excused:
-        shutil.rmtree(node.data)
-        yield excused
+    yield from down(site, node, injectors.wipe(node))
+    site.cluster.wait_until_whole()
     site.monitoring.wait_for_members()
     site.cluster.wait_until_may_stop(site.other_than(node))
 
 
 @contextmanager
 def pause(site: Site, node: Any) -> Iterator[str]:
-    alert = site.allow_down(node)
     site.monitoring.allow("CoveyNodeSick", instance=node.name)
-    node.freeze()
-    site.monitoring.wait_for_report(alert, f"Down: {node.name}", node)
-    yield clients_of(node)
-    node.thaw()
+    yield from down(site, node, injectors.pause(node))
 
 
 @contextmanager
 def cut_off(site: Site, node: Any) -> Iterator[str]:
     alert = site.allow_unreachable(node)
     site.monitoring.allow("CoveyNodeSick", instance=node.name, cause="network")
-    lines = site.cluster.lines_of(node)
-    site.cluster.links.change(lines, "cut", True)
-    site.monitoring.wait_for_report(alert, f"Data centre unreachable: {CENTRES[node.name]}", node)
-    yield clients_of(node)
-    site.cluster.links.change(lines, "cut", False)
+    problem = f"Data centre unreachable: {CENTRES[node.name]}"
+    with injectors.cut(site.cluster.links, site.cluster.lines_of(node)):
+        site.monitoring.wait_for_report(alert, problem, node)
+        yield clients_of(node)
 
 
 @contextmanager
@@ -103,23 +102,20 @@ def break_line(site: Site, node: Any) -> Iterator[str]:
     for x, y in (node, far), (far, node):
         site.monitoring.allow("CoveyDataCentreGone", instance=x.name, data_centre=CENTRES[y.name])
         alert = site.monitoring.allow("CoveyMemberUnreachable", instance=x.name, member=y.name)
-    line = [(node.name, far.name), (far.name, node.name)]
-    site.cluster.links.change(line, "cut", True)
     others = [x for x in site.cluster.founders if x is not far]
-    site.monitoring.wait_for_report(alert, f"(Not responding|Down): {node.name}", *others)
-    yield f"cache hits on ({node.name}|{far.name})"
-    site.cluster.links.change(line, "cut", False)
+    with injectors.cut(site.cluster.links, injectors.both_ways([node], [far])):
+        site.monitoring.wait_for_report(alert, f"(Not responding|Down): {node.name}", *others)
+        yield f"cache hits on ({node.name}|{far.name})"
 
 
 @contextmanager
 def slow_network(site: Site, node: Any) -> Iterator[str]:
     site.allow_unreachable(node)
     alert = site.monitoring.allow("CoveyNodeSick", instance=node.name, cause="network")
-    lines = site.cluster.lines_of(node)
-    site.cluster.links.slow(SLOW_ROUND_TRIP_SECONDS / 2, *lines)
-    site.monitoring.wait_for_report(alert, f"Sick because of a slow network: {node.name}", node)
-    yield clients_of(node)
-    site.cluster.links.slow(ROUND_TRIP_MS / 2000, *lines)
+    links, lines = site.cluster.links, site.cluster.lines_of(node)
+    with injectors.slow(links, lines, SLOW_ROUND_TRIP_SECONDS / 2, ROUND_TRIP_MS / 2000):
+        site.monitoring.wait_for_report(alert, f"Sick because of a slow network: {node.name}", node)
+        yield clients_of(node)
 
 
 @contextmanager
@@ -127,12 +123,10 @@ def flap(site: Site, node: Any) -> Iterator[str]:
     """The node's lines fail for two seconds after every five, which need not raise an alert."""
     site.allow_unreachable(node)
     site.monitoring.allow("CoveyNodeSick", instance=node.name, cause="network")
-    lines = site.cluster.lines_of(node)
 
     def interrupt() -> bool:
-        site.cluster.links.change(lines, "cut", True)
-        time.sleep(2)
-        site.cluster.links.change(lines, "cut", False)
+        with injectors.cut(site.cluster.links, site.cluster.lines_of(node)):
+            time.sleep(2)
         return True
 
     flapping = Worker(interrupt, 5)
@@ -143,26 +137,25 @@ def flap(site: Site, node: Any) -> Iterator[str]:
         stop_workers([flapping])
 
 
-def sick_disk(site: Site, node: Any, marker: Any) -> Iterator[str]:
+def sick_disk(site: Site, node: Any, fault: Fault) -> Iterator[str]:
     alert = site.monitoring.allow("CoveyNodeSick", instance=node.name, cause="disk")
     # A scrape waits for the engine's statistics for up to 2 s. That exceeds the timeout of this
     # test's frequent scrapes, but not Prometheus's default of 10 s.
     site.monitoring.allow("CoveyNodeSilent", instance=node.name)
-    marker.touch()
     problem = f"(Disk stalled|Sick because of a slow disk): {node.name}"
-    site.monitoring.wait_for_report(alert, problem)
-    yield clients_of(node)
-    marker.unlink()
+    with fault:
+        site.monitoring.wait_for_report(alert, problem)
+        yield clients_of(node)
 
 
 @contextmanager
 def hang_disk(site: Site, node: Any) -> Iterator[str]:
-    yield from sick_disk(site, node, site.cluster.disks[node.name].hung)
+    yield from sick_disk(site, node, site.cluster.disks[node.name].hang())
 
 
 @contextmanager
 def slow_disk(site: Site, node: Any) -> Iterator[str]:
-    yield from sick_disk(site, node, site.cluster.disks[node.name].slow)
+    yield from sick_disk(site, node, site.cluster.disks[node.name].slow())
 
 
 @contextmanager
@@ -173,14 +166,13 @@ def fill_disk(site: Site, node: Any) -> Iterator[str]:
     site.monitoring.allow("CoveyDiskFillsUp", instance=node.name)
     alert = site.monitoring.allow("CoveyDiskFull", instance=node.name)
     disk = site.cluster.disks[node.name]
-    disk.leave_free(200)
-    site.monitoring.wait_for_report(alert, f"Disk full: {node.name}")
-    end = time.monotonic() + FULL_DISK_SECONDS
-    while time.monotonic() < end and not node.ended_by_itself():
-        disk.fill()
-        time.sleep(0.2)
-    yield clients_of(node)
-    disk.make_room()
+    with disk.shrink(free_mb=200):
+        site.monitoring.wait_for_report(alert, f"Disk full: {node.name}")
+        end = time.monotonic() + FULL_DISK_SECONDS
+        while time.monotonic() < end and not node.ended_by_itself():
+            disk.fill()
+            time.sleep(0.2)
+        yield clients_of(node)
     if node.ended_by_itself():
         assert (code := node.wait()) == NO_SPACE, f"{node.name} has exited with {code}"
         log = node.log.read_bytes()[node.log_start:]
@@ -242,7 +234,7 @@ def add_and_remove(site: Site, _: Any) -> Iterator[str]:
     """The new node is lost with its disk."""
     node = site.cluster.spare
     with spare_member(site) as alert:
-        site.cluster.kill(node)
+        injectors.kill(node).inject()
         site.monitoring.wait_for_report(alert, f"Down: {node.name}")
         yield NOBODY
         site.cluster.run("remove", node.name, "--no-wait")
@@ -260,7 +252,6 @@ def add_and_decommission(site: Site, _: Any) -> Iterator[str]:
         yield NOBODY
         wait_until(is_idle, WAIT_SECONDS, f"{node.name} has left")
         node.terminate()
-        site.cluster.links.listen(node.name, False)
 
 
 # These restart their node, which would hide a leak.

@@ -16,8 +16,9 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import checkout  # noqa: F401
-from tests.harness.cluster import wait_until
+from tests.harness.injectors import Fault
+from tests.harness.namespace import WITH_US, Namespace
+from tests.harness.programs import wait_until
 
 TUN = pathlib.Path("/dev/net/tun")
 REACTION_SECONDS = 20
@@ -25,7 +26,6 @@ LOSS_PERCENT = 0.5
 # Of the one-way delay, in milliseconds.
 JITTER_MS = 3
 CLONE_NEWNET = 0x40000000
-WITH_US = ["setpriv", "--pdeathsig", "KILL"]
 
 
 def why_not() -> str:
@@ -41,24 +41,14 @@ def why_not() -> str:
     return made.stderr.decode().strip()
 
 
-class Place:
+class Place(Namespace):
     """A network of its own, with the addresses 10.77.NUMBER.x."""
 
     def __init__(self, name: str, number: int, hosts: int) -> None:
+        super().__init__()
         self.name = name
         self.number = number
-        self.holder = subprocess.Popen(
-            [*WITH_US, "unshare", "--net", "sleep", "infinity"], stdin=subprocess.DEVNULL
-        )
-        ours = os.readlink("/proc/self/ns/net")
-        wait_until(
-            lambda: os.readlink(f"/proc/{self.holder.pid}/ns/net") != ours,
-            REACTION_SECONDS,
-            f"{name} has a network of its own",
-        )
-        self.ip("link", "set", "lo", "up")
-        for host in range(1, hosts + 1):
-            self.ip("address", "add", f"{self.address(host)}/32", "dev", "lo")
+        self.ip(*(f"address add {self.address(x)}/32 dev lo" for x in range(1, hosts + 1)))
 
     def address(self, host: int) -> str:
         return f"10.77.{self.number}.{host}"
@@ -69,26 +59,19 @@ class Place:
         In a session of its own: Linux shares the processor among sessions, and one that has no
         more than a shell's share for all nodes is slower than any line.
         """
-        return ["setsid", "nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *map(str, command)]
+        return ["setsid", *self.enter, *map(str, command)]
 
     def socket(self) -> socket.socket:
         """A new TCP socket in this network. Only a temporary thread enters the namespace."""
 
         def create() -> socket.socket:
-            with open(f"/proc/{self.holder.pid}/ns/net", "rb") as namespace:
+            with open(self.path, "rb") as namespace:
                 if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
                     raise OSError(ctypes.get_errno(), f"cannot enter the network of {self.name}")
             return socket.socket()
 
         with ThreadPoolExecutor(1) as thread:
             return thread.submit(create).result()
-
-    def ip(self, *arguments: str) -> None:
-        subprocess.run(self.inside("ip", *arguments), check=True)
-
-    def close(self) -> None:
-        self.holder.kill()
-        self.holder.wait()
 
 
 class Line:
@@ -103,11 +86,11 @@ class Line:
             device = f"to-{other.name}"
             self.start(place.inside("vde_switch", "-s", switch, "-tap", device), switch)
             wait_until((switch / "ctl").exists, REACTION_SECONDS, f"{device} is there")
-            place.ip("link", "set", device, "up")
+            place.ip(f"link set {device} up")
             source = place.address(1)
-            place.ip("route", "add", f"10.77.{other.number}.0/24", "dev", device, "src", source)
+            place.ip(f"route add 10.77.{other.number}.0/24 dev {device} src {source}")
         self.filter = self.start(["wirefilter", "-v", f"{sockets[0]}:{sockets[1]}"], sockets[0])
-        self.heal()
+        self.set(delay_ms, LOSS_PERCENT)
 
     def start(self, command: list[str], log: pathlib.Path) -> "subprocess.Popen[bytes]":
         with open(log.with_suffix(".log"), "ab") as errors:
@@ -134,12 +117,6 @@ class Line:
                 return
         raise AssertionError(f"wirefilter does not take: {command}")
 
-    def cut(self) -> None:
-        self.set(self.delay_ms, 100)
-
-    def heal(self) -> None:
-        self.set(self.delay_ms, LOSS_PERCENT)
-
     def close(self) -> None:
         for process in self.processes:
             process.kill()
@@ -147,6 +124,16 @@ class Line:
             assert process.stdin and process.stdout
             process.stdin.close()
             process.stdout.close()
+
+
+def degrade(lines: list[Line], delay_factor: float, loss_percent: float) -> Fault:
+    """A loss of 100% cuts the lines."""
+
+    def change(factor: float, loss: float) -> None:
+        for line in lines:
+            line.set(line.delay_ms * factor, loss)
+
+    return Fault(lambda: change(delay_factor, loss_percent), lambda: change(1, LOSS_PERCENT))
 
 
 class WideArea:
