@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/page_reader.hpp"
 
 #include "covey/core/linearizable/place_spans.hpp"
+#include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/head_scan.hpp"
 #include "covey/core/linearizable/rows/patch_rows.hpp"

@@ -5,25 +5,7 @@
 #include "covey/core/linearizable/rows/sorted_sets/sorted_set_parts.hpp"
 #include "covey/core/linearizable/rows/streams/stream_parts.hpp"
 
-#include <algorithm>
-
 namespace covey::core {
-
-bool collection_part::add(std::string field, std::string value, bool forced) {
-  auto bytes = bytes_ + field.size() + value.size();
-  if (!forced && !items_.empty()
-      && (items_.size() >= max_items_ || bytes > max_bytes_))
-    return false;
-  bytes_ = bytes;
-  items_.emplace_back(std::move(field), std::move(value));
-  return true;
-}
-
-collection_items collection_part::sorted_items() const {
-  collection_items result{items_.begin(), items_.end()};
-  std::sort(result.begin(), result.end());
-  return result;
-}
 
 uint64_t read_part(database& db, const key_head& head, uint64_t cursor,
                    collection_part& out) {
@@ -33,6 +15,13 @@ uint64_t read_part(database& db, const key_head& head, uint64_t cursor,
     return streams::read_items(db, head, cursor, out);
   // A sorted set keeps its scores as a hash keeps its values.
   return row_collection{db, head.kind, head}.read_part(cursor, out);
+}
+
+uint64_t read_unexpired_part(database& db, const key_head& head,
+                             uint64_t cursor, collection_part& out) {
+  return head.field_expiry_ms != 0
+           ? hash_fields{db, head}.read_part(cursor, out)
+           : read_part(db, head, cursor, out);
 }
 
 void add_part(database& db, key_head& head, const collection_items& items) {

@@ -83,13 +83,6 @@ uint64_t hash_fields::page(uint64_t cursor, size_t count,
   return next;
 }
 
-uint64_t read_unexpired_part(database& db, const key_head& head,
-                             uint64_t cursor, collection_part& out) {
-  return head.field_expiry_ms != 0
-           ? hash_fields{db, head}.rows_.read_part(cursor, out)
-           : read_part(db, head, cursor, out);
-}
-
 bool expire_fields(database& db, std::string_view key, const key_head& head) {
   const auto& context = db.context();
   hash_fields fields{db, head};

@@ -27,6 +27,11 @@ public:
   collection_items sample(size_t count, uint64_t random) override;
   uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
 
+  /// See `core::read_part`.
+  uint64_t read_part(uint64_t cursor, collection_part& out) {
+    return rows_.read_part(cursor, out);
+  }
+
   /// Times up to this one have passed.
   uint64_t now_ms() const {
     return now_ms_;
@@ -43,8 +48,6 @@ public:
   }
 
 private:
-  friend uint64_t read_unexpired_part(database& db, const key_head& head,
-                                      uint64_t cursor, collection_part& out);
   friend bool expire_fields(database& db, std::string_view key,
                             const key_head& head);
 
@@ -53,11 +56,6 @@ private:
   /// The stored fields that have expired.
   size_t expired_ = 0;
 };
-
-/// As `read_part`, for a collection of any kind, without the expired fields of
-/// a hash.
-uint64_t read_unexpired_part(database& db, const key_head& head,
-                             uint64_t cursor, collection_part& out);
 
 /// For `database::find`, once the `field_expiry_ms` of a hash has passed. Logs
 /// that its fields have expired, and deletes a bounded number of them. Returns

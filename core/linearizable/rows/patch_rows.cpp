@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/rows/patch_rows.hpp"
 
+#include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/lists/list_patches.hpp"
 #include "covey/core/linearizable/rows/row_collection.hpp"
 #include "covey/core/linearizable/rows/sorted_sets/sorted_set.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/collection_part.hpp"
 #include "covey/core/linearizable/rows/expired_field_filter.hpp"
 #include "covey/core/linearizable/rows/field_expiries.hpp"
 #include "covey/core/linearizable/rows/packed_elements.hpp"

@@ -1,5 +1,6 @@
 // Commands that combine the values of several keys.
 
+#include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/row_collection.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/linearizable/row_commands.hpp"
 
+#include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"

@@ -1,6 +1,7 @@
 // SORT and SORT_RO.
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/lists/row_list.hpp"
 #include "covey/core/redis/arguments.hpp"

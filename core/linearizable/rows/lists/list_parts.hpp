@@ -1,8 +1,8 @@
-// Lists as items (core/linearizable/rows/collection_parts.hpp).
+// Lists as items (core/linearizable/rows/collection_part.hpp).
 
 #pragma once
 
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/collection_part.hpp"
 
 namespace covey::core::lists {
 

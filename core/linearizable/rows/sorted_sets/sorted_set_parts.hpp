@@ -1,8 +1,8 @@
-// Sorted sets as items (core/linearizable/rows/collection_parts.hpp).
+// Sorted sets as items (core/linearizable/rows/collection_part.hpp).
 
 #pragma once
 
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/collection_part.hpp"
 
 namespace covey::core::sorted_sets {
 

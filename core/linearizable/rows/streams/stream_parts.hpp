@@ -1,8 +1,8 @@
-// Streams as items (core/linearizable/rows/collection_parts.hpp).
+// Streams as items (core/linearizable/rows/collection_part.hpp).
 
 #pragma once
 
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/collection_part.hpp"
 
 namespace covey::core::streams {
 

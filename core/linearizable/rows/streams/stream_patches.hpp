@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/collection_part.hpp"
 #include "covey/core/values/collection_patch.hpp"
 
 namespace covey::core::streams {
