@@ -17,9 +17,6 @@ constexpr uint64_t keep_ms = 10'000;
 
 void note_redis_address(const core::member_row& row, peer_state& peer) {
   peer.redis_port = row.redis_port;
-  // An older node that relays the row drops both the build and the host.
-  if (row.build.empty())
-    return;
   auto known = std::atomic_load(&peer.redis_host);
   if (row.redis_host.empty() && known)
     std::atomic_store(&peer.redis_host, {});

@@ -78,11 +78,10 @@ struct batch {
   /// Of this copy of a batch of strong reads.
   raft::witness witness{};
   std::optional<relay_path> relay{};
-  /// The sender can read `batch_response::times`. Releases 0.4 and 0.5 ignore
-  /// this flag, and release 0.3 must not get it.
+  /// The sender can read `batch_response::times`.
   bool wants_times = false;
   /// The leader need not wait for its log. It gives the status `deferred` to an
-  /// item that would have to. Releases 0.4 and 0.5 ignore this flag, too.
+  /// item that would have to.
   bool is_plain_read = false;
 };
 

@@ -48,7 +48,7 @@ std::vector<table_size> read_table_sizes(byte_reader& in) {
 
 void write_table_usage(byte_writer& out, const keyspace_usage& row) {
   for (const auto& x : row.data.partitions)
-    write_table_sizes(out, x.tables.value_or(std::vector<table_size>{}));
+    write_table_sizes(out, x.tables);
   write_table_sizes(out, row.data.tables);
   out.varint(row.table_rates.size());
   for (const auto& [id, x] : row.table_rates) {
@@ -75,9 +75,8 @@ void read_table_usage(byte_reader& in, keyspace_usage& row) {
 template <class Count, class Visit>
 void for_each_table_size(Count& count, Visit visit) {
   for (auto& partition : count.partitions)
-    if (partition.tables)
-      for (auto& table : *partition.tables)
-        visit(table);
+    for (auto& table : partition.tables)
+      visit(table);
   for (auto& table : count.tables)
     visit(table);
 }
@@ -93,11 +92,6 @@ void write_part_sizes(byte_writer& out, const data_count& count) {
 
 void read_part_sizes(byte_reader& in, data_count& count) {
   for_each_table_size(count, [&in](table_size& table) {
-    // Release 0.5.0 reports only whole tables.
-    if (in.remaining() == 0) {
-      table.parts = {{0, table.items, table.bytes}};
-      return;
-    }
     for (auto n = in.varint(); n > 0 && in.ok(); --n)
       table.parts.push_back(
         {static_cast<uint32_t>(in.varint()), in.varint(), in.varint()});
@@ -202,22 +196,17 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
       row.data.partitions.push_back({in.u32(), in.varint(), in.varint()});
     result.push_back(std::move(row));
   }
-  // Release 0.4.0 ends here, and a later release may append more.
-  if (in.ok() && in.remaining() > 0)
-    for (auto& row : result)
-      row.data.garbage_bytes = in.varint();
-  if (in.ok() && in.remaining() > 0)
-    for (auto& row : result)
-      read_table_usage(in, row);
-  // Release 0.5.0 ends here.
-  if (in.ok() && in.remaining() > 0)
-    for (auto& row : result)
-      read_claims(in, row.data);
+  for (auto& row : result)
+    row.data.garbage_bytes = in.varint();
+  for (auto& row : result)
+    read_table_usage(in, row);
+  for (auto& row : result)
+    read_claims(in, row.data);
   for (auto& row : result)
     read_part_sizes(in, row.data);
-  if (in.ok() && in.remaining() > 0)
-    for (auto& row : result)
-      read_stream_sizes(in, row.data);
+  for (auto& row : result)
+    read_stream_sizes(in, row.data);
+  // A later release may append more.
   if (!in.ok())
     return std::nullopt;
   return result;

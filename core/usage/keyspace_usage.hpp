@@ -30,7 +30,6 @@ struct table_size {
   std::string name{};
   /// Without those that are empty.
   std::vector<part_size> parts{};
-  /// Release 0.5.0 counts these in `bytes` instead.
   uint64_t stream_bytes = 0;
 };
 
@@ -50,8 +49,7 @@ struct partition_size {
   uint64_t keys = 0;
   /// With the streams of its tables.
   uint64_t bytes = 0;
-  /// Not set by release 0.4.0.
-  std::optional<std::vector<table_size>> tables{};
+  std::vector<table_size> tables{};
 };
 
 struct data_count {

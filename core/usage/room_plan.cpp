@@ -59,7 +59,7 @@ std::vector<uint64_t> divide_room(const std::vector<room_demand>& demands,
 }
 
 room_claim claim_of(const partition_range& range, const data_count& total) {
-  // A collector of release 0.5.0 sends only the sum.
+  // A total from before the keyspace evicted keys has only the sum.
   if (total.claims.empty())
     return {
       share_of(total.bytes, range.slots.end - range.slots.first, slot_count)};

@@ -66,21 +66,14 @@ void add_part_size(const part_size& x, std::vector<part_size>& sums) {
   sum.bytes += x.bytes;
 }
 
-/// `replicas` is by partition. Empty if only older releases report one of them.
+/// `replicas` is by partition.
 std::vector<table_size>
 total_of_tables(const keyspace& ks,
                 const std::unordered_map<uint32_t, replica_sizes>& replicas) {
   auto catalog = partition_with_key(ks, catalog_group).id;
   std::map<uint32_t, table_size> sums;
   for (const auto& [partition, sizes] : replicas) {
-    replica_sizes with_tables;
-    for (const auto* x : sizes)
-      if (x->tables)
-        with_tables.push_back(x);
-    const auto* median = median_replica(std::move(with_tables));
-    if (median == nullptr || !median->tables)
-      return {};
-    for (const auto& x : *median->tables) {
+    for (const auto& x : median_replica(sizes)->tables) {
       auto& sum = sums[x.id];
       sum.id = x.id;
       sum.items += x.items;
@@ -121,8 +114,8 @@ room_claim claim_of_partition(uint32_t id, uint64_t stored_bytes,
 /// Only an ordered keyspace has tables, although any can have such keys.
 uint64_t stream_bytes_of(const keyspace& ks, const partition_size& x) {
   uint64_t result = 0;
-  if (ks.layout.is_ordered && x.tables)
-    for (const auto& table : *x.tables)
+  if (ks.layout.is_ordered)
+    for (const auto& table : x.tables)
       result += table.stream_bytes;
   return std::min(result, x.bytes);
 }

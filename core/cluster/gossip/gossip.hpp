@@ -111,12 +111,12 @@ struct member_row {
   uint16_t port = 0;
   /// At most `max_watchers`.
   std::vector<accusation> accuses;
-  /// Its `build_id`. Empty if a node older than 0.3.0 wrote or relayed the row.
+  /// Its `build_id`.
   std::string build{};
-  /// The address for Redis clients, if not the member's own. Nodes that drop
-  /// `build` drop this too.
+  /// The address for Redis clients, if not the member's own.
   std::string redis_host{};
-  /// It reads short digests and deltas. Older nodes drop this too.
+  /// Always set in a member's own row. Release 0.6.0 sends short digests and
+  /// deltas only to such a member.
   bool reads_deltas = false;
   member_condition condition{};
 };

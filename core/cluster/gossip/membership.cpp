@@ -261,9 +261,7 @@ member_liveness membership::judge(member_index m,
     out.catching_up = row.catching_up;
     out.moving = row.moving;
     out.disk_full = row.disk_full;
-    // Older nodes drop the field when they relay a row.
-    out.build
-      = row.build.empty() && before.run == out.run ? before.build : row.build;
+    out.build = row.build;
   }
   if (m == table_.self())
     return out;

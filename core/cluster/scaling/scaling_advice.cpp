@@ -103,9 +103,7 @@ private:
         return member_of(x).name + " is not up: start it, or remove it";
     for (const auto& x : load_)
       if (!x.tells)
-        return member_of(x).name
-               + " has not reported its load yet; check whether it runs an "
-                 "older version";
+        return member_of(x).name + " has not reported its load yet";
     return epoch_.changes.empty()
              ? std::string{}
              : "rebalancing for an earlier change is still in progress";

@@ -14,7 +14,7 @@ struct work_backlog {
   uint64_t delivery_lag_ms = 0;
   uint64_t expiry_lag_ms = 0;
   uint64_t tables_with_jobs = 0;
-  /// A disk is full. Release 0.5 also reports a keyspace at its quota.
+  /// A disk is full.
   bool lacks_room = false;
 };
 

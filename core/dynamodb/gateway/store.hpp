@@ -75,7 +75,6 @@ public:
   virtual uint64_t request_ms() const = 0;
   virtual uint64_t random() = 0;
 
-  /// If so, all members run release 0.5 or later.
   virtual bool allows_stale_reads() const = 0;
   // The `known_revisions` that all workers of this node share.
   virtual table_revision known_revision(const std::string& name) const = 0;

@@ -113,8 +113,7 @@ void read_shard(api_exchange& x, const shard_read& read, slice_handler done) {
                    done = std::move(done)](byte_reader reply) {
     shard_slice slice{reply.varint()};
     reply.varint();
-    if (reply.remaining() > 0)
-      slice.latest_ms = reply.varint();
+    slice.latest_ms = reply.varint();
     slice.records = consecutive_records(reply);
     if (is_stale && slice.last < read.after)
       return read_shard(x, {read.shard, read.after, read.limit}, done);

@@ -50,8 +50,7 @@ void check_deliveries(leader_call& call);
 /// May take a sequence number and a limit (varints). Replies with the sequence
 /// number and the end offset of the shard's last record, and the latest time of
 /// any record (varints). The records after the given number follow (bytes) if
-/// this partition has them. Release 0.5 replies with only the first two
-/// numbers.
+/// this partition has them.
 void read_counter(leader_call& call);
 /// Makes the counter expire after the shard's last record.
 void close_shard(leader_call& call);

@@ -16,7 +16,7 @@ constexpr uint32_t max_unlocked_reads = 2;
 /// After one such round, it takes them if it has used this share of its time.
 constexpr uint64_t slow_read_percent = 10;
 /// The home's timeout doubles for each attempt that it has aborted, because
-/// renewals may be delayed, and release 0.4 ignores them.
+/// renewals may be delayed.
 constexpr uint32_t max_timeout_doublings = 3;
 /// With the time of one step, it leaves time to say that nothing was written.
 constexpr uint64_t decision_margin_ms = 200;

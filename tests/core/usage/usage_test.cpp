@@ -306,17 +306,14 @@ CAF_TEST(the report of a silent member stops counting) {
   CAF_CHECK(sizes == std::vector<uint64_t>({500, 100}));
 }
 
-CAF_TEST(a report survives its encoding and may lack the garbage) {
+CAF_TEST(a report survives its encoding and is refused when it is cut off) {
   auto bytes = encode_usage(
     usage_list{{7, {1, 2, 3, false, true, {{6, 7, 8}}, 9, 11}, 4, true, 5}});
   CAF_CHECK_EQUAL(encode_usage(decode_usage(bytes).value_or(usage_list{})),
                   bytes);
-  // Release 0.4.0 does not send the garbage and the three lists of tables, and
-  // 0.5.0 not the claims and the streams.
   for (size_t size = 0; size < bytes.size(); ++size)
-    CAF_CHECK_EQUAL(decode_usage(bytes.substr(0, size)).has_value(),
-                    size == bytes.size() - 6 || size == bytes.size() - 5
-                      || size == bytes.size() - 2 || size == bytes.size() - 1);
+    CAF_CHECK(!decode_usage(bytes.substr(0, size)));
+  CAF_CHECK(decode_usage(bytes + "later fields"));
 }
 
 CAF_TEST(a split leaves its source the lowest keys of its tables) {
@@ -330,33 +327,33 @@ CAF_TEST(a split leaves its source the lowest keys of its tables) {
   for (const auto& row : rows)
     x.write(row, std::string(100 - row.size(), 'v'));
   x.set_keys(3);
-  auto tables = x.size().tables.value();
+  auto tables = x.size().tables;
   CAF_REQUIRE_EQUAL(tables.size(), 3U);
   CAF_CHECK(tables[0].bytes == 200 && tables[1].bytes == 100
             && tables[2].bytes == 0);
   for (const auto& row : rows)
     x.write(row, std::nullopt);
-  CAF_CHECK(x.size().tables.value().empty());
+  CAF_CHECK(x.size().tables.empty());
 }
 
-CAF_TEST(tables have totals although older members do not report them) {
+CAF_TEST(tables have the sizes of the median replica and the rates of all) {
   auto x = make_epoch(4);
   auto& ks = x.keyspaces.front();
   ks.policy = conflict_policy::linearizable;
   ks.partitions = 1;
   ks.layout.is_ordered = true;
   ks.table_max_rate = "Orders=100,*=5";
-  keyspace_usage old{keyspace_id("a")};
-  old.data.partitions = {{0, 1, 10}};
-  auto row = old;
+  keyspace_usage lagging{keyspace_id("a")};
+  lagging.data.partitions = {{0, 1, 10}};
+  auto row = lagging;
   // The second table has been deleted.
-  row.data.partitions = {{0, 9, 90, {{{1, 2, 30, "Orders"}, {2, 3, 40}}}}};
+  row.data.partitions = {{0, 9, 90, {{1, 2, 30, "Orders"}, {2, 3, 40}}}};
   row.table_rates[1] = {7, true};
   usage_collector collector;
   for (uint64_t now_ms : {0, 2000})
     for (member_index m = 0; m < 4; ++m)
       collector.add(
-        m, m < 2 ? usage_list{old} : decode_usage(encode_usage({row})).value(),
+        m, decode_usage(encode_usage({m == 0 ? lagging : row})).value(),
         now_ms);
   auto total
     = decode_usage(encode_usage(collector.totals(x, 2000).value()))->front();
@@ -364,7 +361,7 @@ CAF_TEST(tables have totals although older members do not report them) {
   auto table = total.data.tables.front();
   CAF_CHECK(table.name == "Orders" && table.items == 2 && table.bytes == 30);
   auto rate = total.table_rates[1];
-  CAF_CHECK(rate.rate == 14 && rate.is_throttled
+  CAF_CHECK(rate.rate == 21 && rate.is_throttled
             && rate.member_millirate == 50'000);
   held_total held;
   held.update(total.data, 0);
@@ -379,7 +376,7 @@ CAF_TEST(only an ordered keyspace leaves streams out of its total) {
   keyspace_usage row{keyspace_id("a")};
   // The second table has been deleted.
   row.data.partitions
-    = {{0, 9, 900, {{{1, 2, 30, "Orders", {}, 500}, {2, 0, 0, "", {}, 300}}}}};
+    = {{0, 9, 900, {{1, 2, 30, "Orders", {}, 500}, {2, 0, 0, "", {}, 300}}}};
   row.is_stream_trimmed = row.table_rates[1].is_stream_trimmed = true;
   usage_collector collector;
   for (uint64_t now_ms : {0, 2000})
@@ -393,17 +390,11 @@ CAF_TEST(only an ordered keyspace leaves streams out of its total) {
   CAF_CHECK(total.is_stream_trimmed && total.table_rates[1].is_stream_trimmed);
 }
 
-CAF_TEST(a report of the last release counts a table as its items) {
+CAF_TEST(a report has the parts of each table) {
   keyspace_usage row;
   row.data.tables = {{1, 2, 30, "Orders", {{0, 2, 10}, {4, 1, 5}}}};
-  auto bytes = encode_usage({row});
-  auto parts_in = [](std::string_view report) {
-    return decode_usage(report).value().at(0).data.tables.at(0).parts;
-  };
-  CAF_CHECK(parts_in(bytes).at(1).bytes == 5);
-  // Without the claims, the parts and the streams.
-  auto old = parts_in(bytes.substr(0, bytes.size() - 10));
-  CAF_CHECK(old.size() == 1 && old[0].items == 2 && old[0].bytes == 30);
+  auto report = decode_usage(encode_usage({row})).value();
+  CAF_CHECK(report.at(0).data.tables.at(0).parts.at(1).bytes == 5);
 }
 
 CAF_TEST(a listed table does not get the default quota) {

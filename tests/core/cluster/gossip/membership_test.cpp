@@ -348,14 +348,14 @@ CAF_TEST(that a member catches up is known to all before its next heartbeat) {
         CAF_CHECK(world.at(i).view().catching_up(m));
 }
 
-CAF_TEST(the build of a member is known at once and survives a row without it) {
+CAF_TEST(the build of a member is known at once) {
   membership_config config;
   config.heartbeat_ms = 10'000;
   small_world world{3, config};
-  for (const auto* build : {"0.3.0-1a2b3c4", ""}) {
+  for (const auto* build : {"0.6.0-1a2b3c4", "0.7.0-5d6e7f8"}) {
     world.own.build = build;
     world.run_for(3'000);
-    CAF_CHECK_EQUAL(world.at(0).view().members[1].build, "0.3.0-1a2b3c4");
+    CAF_CHECK_EQUAL(world.at(0).view().members[1].build, build);
   }
 }
 
