@@ -45,6 +45,11 @@ bool is_member(const wire::StatusReply& status, const core::uuid& id) {
                      });
 }
 
+std::string too_old_text() {
+  return "the cluster's version is below 0.6.0, and is unchanged: "
+         + std::string{core::too_old_advice};
+}
+
 } // namespace
 
 void describe_node(const core::member& in, wire::MemberRequest::Node& out) {
@@ -80,6 +85,28 @@ std::string met_elsewhere(const wire::StatusReply& status,
   return {};
 }
 
+first_start judge_first_start(const std::vector<wire::StatusReply>& replies,
+                              const std::string& cluster,
+                              const core::member& me) {
+  first_start result;
+  std::string elsewhere;
+  for (const auto& status : replies) {
+    if (status.cluster() == cluster && is_too_old(status))
+      return {false, too_old_text()};
+    result.was_met = result.was_met || has_met(status, cluster, me);
+    if (elsewhere.empty())
+      elsewhere = met_elsewhere(status, cluster, me);
+  }
+  if (!result.was_met && !elsewhere.empty())
+    result.refusal
+      = "cluster " + cluster + " already has a member " + me.name + " at "
+        + elsewhere
+        + ": if that was this node and its data is lost, set cluster.join and "
+          "cluster.replaces instead of cluster.members; if this node belongs "
+          "to another cluster, correct the addresses in cluster.members";
+  return result;
+}
+
 std::optional<wire::MemberRequest>
 place_request(const place_seeker& seeker, const wire::StatusReply& status,
               place_answer& why_not) {
@@ -91,8 +118,7 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
   }
   if (is_too_old(status)) {
     why_not.refused = why_not.final = true;
-    why_not.text = "the cluster's version is below 0.6.0, and is unchanged: "
-                   + std::string{core::too_old_advice};
+    why_not.text = too_old_text();
     return std::nullopt;
   }
   const auto& me = seeker.who;

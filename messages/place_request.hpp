@@ -9,6 +9,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace covey {
 
@@ -50,6 +51,19 @@ bool has_met(const wire::StatusReply& status, const std::string& cluster,
 /// another one: that member has moved, or is a stranger's.
 std::string met_elsewhere(const wire::StatusReply& status,
                           const std::string& cluster, const core::member& me);
+
+/// What the other members' replies mean for a listed member with an empty data
+/// directory.
+struct first_start {
+  /// As `has_met`, for any reply.
+  bool was_met = false;
+  /// Not empty: why the node must not start, and what to do.
+  std::string refusal;
+};
+
+first_start judge_first_start(const std::vector<wire::StatusReply>& replies,
+                              const std::string& cluster,
+                              const core::member& me);
 
 /// What to ask the node of `status` for. A member that has the name and the
 /// address of the seeker is an earlier life of it: the place is that one's. If

@@ -53,17 +53,11 @@ bool store_admission(const node_config& config, storage::member_mark& mark,
   return true;
 }
 
-bool was_met_before(const node_config& config, std::string& elsewhere) {
+first_start ask_listed_members(const node_config& config) {
   std::vector<node_address> others;
   add(others, config.epoch, config);
-  const auto& me = config.epoch.members[config.self];
-  auto answers = inquiry{config}.status(others);
-  for (const auto& status : answers)
-    if (elsewhere.empty())
-      elsewhere = met_elsewhere(status, config.epoch.cluster, me);
-  return std::any_of(answers.begin(), answers.end(), [&](const auto& status) {
-    return has_met(status, config.epoch.cluster, me);
-  });
+  return judge_first_start(inquiry{config}.status(others), config.epoch.cluster,
+                           config.epoch.members[config.self]);
 }
 
 applicant::applicant(const node_config& config,

@@ -18,10 +18,8 @@ bool store_admission(const node_config& config, storage::member_mark& mark,
                      const core::epoch& epoch, uint64_t seed_hash,
                      storage::failure& error);
 
-/// Whether the others know of an earlier life of the member that `config` is,
-/// and are enough to take it in anew. `elsewhere`: where they know one of this
-/// name, if not here.
-bool was_met_before(const node_config& config, std::string& elsewhere);
+/// Asks the other listed members before the first start of this one.
+first_start ask_listed_members(const node_config& config);
 
 /// Asks on behalf of `mark.id`.
 class applicant {

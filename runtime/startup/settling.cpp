@@ -117,18 +117,13 @@ next_step begin(const node_config& config, const interruptible_wait& wait,
   const auto& directory = config.node.data_directory;
   storage::member_mark mark;
   auto asks = !listed(config) || config.epoch.members.size() > 1;
-  std::string elsewhere;
-  auto met = listed(config) && asks && was_met_before(config, elsewhere);
-  if (!elsewhere.empty() && !met) {
-    error
-      = "cluster " + config.epoch.cluster + " already has a member "
-        + config.node.name + " at " + elsewhere
-        + ": if that was this node and its data is lost, set cluster.join and "
-          "cluster.replaces instead of cluster.members; if this node belongs "
-          "to another cluster, correct the addresses in cluster.members";
+  auto start
+    = listed(config) && asks ? ask_listed_members(config) : first_start{};
+  if (!start.refusal.empty()) {
+    error = start.refusal;
     return next_step::fail;
   }
-  if (listed(config) && !met) {
+  if (listed(config) && !start.was_met) {
     mark.id = config.epoch.members[config.self].id;
     mark.seed_hash = core::epoch_hash(config.epoch);
     mark.epoch = config.epoch;

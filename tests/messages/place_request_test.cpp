@@ -76,6 +76,19 @@ CAF_TEST(a node does not join a cluster whose version is too old) {
   CAF_CHECK(why_not.text.find("--migrate") != std::string::npos);
 }
 
+CAF_TEST(a listed member does not start beside a cluster that is too old) {
+  auto refusal = [&](const std::string& cluster) {
+    return judge_first_start({status}, cluster, now.members[0]).refusal;
+  };
+  CAF_CHECK_EQUAL(refusal(now.cluster), "");
+  status.mutable_upgrade()->set_level(0);
+  CAF_CHECK(refusal(now.cluster).find("--migrate") != std::string::npos);
+  CAF_CHECK_EQUAL(refusal("another"), "");
+  // The founders of a new cluster have not decided on a version yet.
+  status.mutable_upgrade()->clear_cluster_version();
+  CAF_CHECK_EQUAL(refusal(now.cluster), "");
+}
+
 CAF_TEST(a node that owns its name replaces that member at any address) {
   seeker.who.host = "elsewhere.example";
   set_health(core::health::down);

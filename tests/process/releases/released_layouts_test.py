@@ -63,6 +63,21 @@ class ReleasedLayoutsTest(ProcessTest):
         self.assertRegex(outcome.err, "is unchanged: it needs .* MB of free disk space")
         self.assertEqual(store.node.file_digests(), before)
 
+    def test_a_store_with_a_damaged_block_is_neither_rewritten_nor_moved_aside(self) -> None:
+        store = self.unpack("rows-in-btree")
+        rows, layout = store.node.data / "rows.wt", store.node.data / "LAYOUT"
+        intact, before = rows.read_bytes(), layout.read_text()
+        value = released_layouts.first_value(1234).encode()
+        self.assertIn(value, intact)
+        rows.write_bytes(intact.replace(value, value[::-1]))
+        outcome = store.node.start_refused()
+        self.assertEqual(outcome.code, 1, outcome)
+        self.assertRegex(outcome.err, "is unchanged: .*run coveyd 0.6.0 on this directory")
+        self.assertEqual(layout.read_text(), before)
+        rows.write_bytes(rows.read_bytes().replace(value[::-1], value))
+        store.start()
+        self.check_contents(store)
+
     def test_lsm_tables(self) -> None:
         self.check_layout("lsm-tables")
 

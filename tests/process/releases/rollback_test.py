@@ -421,6 +421,32 @@ class FoundingTest(VersionCase):
         self.start("n2", self.old)
         self.check_unfinished("n1", "n3")
 
+    def test_no_node_starts_beside_an_unfinished_upgrade_to_the_last_release(self) -> None:
+        self.cluster = ClusterOfAnyVersion(3, {"default": {"policy": "lww"}})
+        self.own(self.cluster)
+        for name in "n1", "n2":
+            self.start(name, self.old)
+        self.covey(self.old, "put", "key", "value")
+        self.cluster.terminate_all()
+        for name in "n1", "n2":
+            # An outdated file NEW tells the node that an older release has used its directory.
+            (self.cluster[name].data / "NEW").write_text("1")
+            self.start(name, self.old)
+        self.cluster["n2"].terminate()
+        self.cluster.add_joiner("n4", via="n1")
+        for name in "n2", "n3", "n4":
+            node = self.cluster[name]
+            before = node.file_digests() if node.data.exists() else {}
+            node.program = str(BIN / "coveyd")
+            outcome = node.start_refused()
+            self.assertEqual(outcome.code, 1, outcome)
+            self.assertRegex(outcome.err, "covey upgrade finish.*--migrate")
+            self.assertEqual(node.file_digests(), before, name)
+        self.assertEqual([x["name"] for x in self.status()["members"]], ["n1", "n2", "n3"])
+        for name in "n2", "n3":
+            self.start(name, self.old)
+        self.assertEqual(self.covey(self.old, "--consistency", "ALL", "get", "key"), b"value")
+
     def check_new_cluster_refuses_old_nodes(self) -> None:
         self.wait_until_finished()
         self.check_old_node_cannot_join()
