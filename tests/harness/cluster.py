@@ -313,6 +313,7 @@ class ProcessTest(unittest.TestCase):
         super().__init_subclass__(**kwargs)
         Node.stop_seconds = PROMPT_STOP_SECONDS
         use_small_log_files()
+        cls.shared_starts = {}
 
     @classmethod
     def share_cluster(cls, *args, **kwargs):
@@ -323,12 +324,35 @@ class ProcessTest(unittest.TestCase):
         return cluster
 
     shared: list = []
+    # For each call of `share`: its result, and the attributes that it has set.
+    shared_starts: dict
+    is_sharing = False
+
+    def share(self, start, *args, **kwargs):
+        """Calls the method `start` once for all tests of the class that pass the same arguments.
+
+        The cluster runs until the class ends, so these tests must not break or reconfigure it.
+        Each of them gets the result of `start`, and the attributes that it has set on the test.
+        """
+        call = repr((start.__name__, args, kwargs))
+        if call not in self.shared_starts:
+            self.is_sharing = True
+            before = dict(vars(self))
+            result = start(*args, **kwargs)
+            attributes = {name: x for name, x in vars(self).items() if before.get(name) is not x}
+            self.shared_starts[call] = result, attributes
+            self.is_sharing = False
+        result, attributes = self.shared_starts[call]
+        vars(self).update(attributes)
+        return result
 
     def run(self, result=None):
         self.clusters = list(self.shared)
         before = len(result.failures) + len(result.errors)
         super().run(result)
         if len(result.failures) + len(result.errors) > before:
+            # A failed test may leave a shared cluster in any state, so `share` starts new ones.
+            self.shared_starts.clear()
             for cluster in self.clusters:
                 print(f"=== {self.id()}", file=sys.stderr)
                 print(cluster.last_words or cluster.tails(), file=sys.stderr)
@@ -341,7 +365,11 @@ class ProcessTest(unittest.TestCase):
 
     def own(self, cluster):
         self.clusters.append(cluster)
-        self.addCleanup(cluster.close)
+        if self.is_sharing:
+            type(self).shared = [*self.shared, cluster]
+            self.addClassCleanup(cluster.close)
+        else:
+            self.addCleanup(cluster.close)
 
     def done(self, outcome):
         """The stdout of a command that must have succeeded."""

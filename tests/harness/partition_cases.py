@@ -12,7 +12,7 @@ from typing import Any
 
 from tests.harness.cluster import COVEY, Cluster, ProcessTest, wait_until
 from tests.harness.programs import Outcome
-from tests.harness.redis_case import redis, with_redis
+from tests.harness.redis_case import empty_databases, redis, with_redis
 from tests.harness.resp import Connection
 
 WAIT_SECONDS = 120
@@ -39,6 +39,11 @@ class FeedCase(ProcessTest):
         self.cluster.start()
         self.cursor = self.cluster.home / "cursor.txt"
         wait_until(lambda: self.cluster.covey("count").code == 0, WAIT_SECONDS, "leaders")
+
+    def share_node(self, **settings: Any) -> None:
+        """Like `start(1)`, for tests that change only keys. The keyspace is empty."""
+        self.share(self.start, 1, **settings)
+        empty_databases(self.ports)
 
     def connect(self, node: str = "n1") -> Any:
         client = redis.Redis("127.0.0.1", self.ports[node], socket_timeout=WAIT_SECONDS)

@@ -108,7 +108,10 @@ class DifferentialCase(RedisCase):
         server = self.start_server()
         keyspaces = {name: {"policy": policy} for name in ("default", "other")}
         settings = {"redis.databases": json.dumps([*keyspaces]), "redis.cluster": "false"}
-        _, ports = self.start_redis(1, keyspaces, **settings)
+        _, ports = self.share(self.start_redis, 1, keyspaces, **settings)
+        # The server is new, but the node may have the scripts of an earlier comparison.
+        with Connection(ports["n1"]) as connection:
+            self.assertEqual(connection.run(["SCRIPT", "FLUSH"]), "+OK")
         for protocol in 2, 3:
             both = [self.connect(server), self.connect(ports["n1"])]
             hello = ["HELLO", str(protocol)]

@@ -49,9 +49,11 @@ class CredentialsTest(ArchiveCase):
     def setUp(self):
         super().setUp()
         self.location = f"s3://{BUCKET}/{self._testMethodName}"
+        (self.directory / ".aws").mkdir()
+
+    def start_source(self):
         self.cluster = self.start_ports()
         self.load(self.cluster, range(10), "v")
-        (self.directory / ".aws").mkdir()
 
     def use_only(self, **variables):
         kept = {name: x for name, x in os.environ.items() if not name.startswith("AWS_")}
@@ -59,6 +61,7 @@ class CredentialsTest(ArchiveCase):
         self.enterContext(unittest.mock.patch.dict(os.environ, kept | variables, clear=True))
 
     def test_the_default_files_and_a_credential_process(self):
+        self.share(self.start_source)
         key = {"Version": 1, "AccessKeyId": KEY_ID, "SecretAccessKey": SECRET}
         (self.directory / "the key").write_text(json.dumps(key))
         endpoint = f"endpoint_url = {self.s3.endpoint}\n"
@@ -82,6 +85,7 @@ class CredentialsTest(ArchiveCase):
             self.refused(self.cluster.covey("verify", self.location), 3, words)
 
     def test_a_web_identity_is_renewed_with_the_current_token(self):
+        self.start_source()
         sts = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), TokenHandler))
         sts.tokens = []
         threading.Thread(target=sts.serve_forever, daemon=True).start()
@@ -103,6 +107,7 @@ class CredentialsTest(ArchiveCase):
         self.assertIn(b"10 of 10", self.done(self.restore_as(self.cluster, "copy")))
 
     def test_a_standby_follows_and_is_promoted_without_writing_to_the_bucket(self):
+        self.start_source()
         writes = []
 
         def fault(method, path):
@@ -117,6 +122,7 @@ class CredentialsTest(ArchiveCase):
         self.assertEqual(writes, [])
 
     def test_the_service_is_asked_to_encrypt_and_the_bucket_is_checked(self):
+        self.share(self.start_source)
         # This server has no key service, and refuses the header.
         self.refused(self.cluster.covey("backup", self.location, "--s3-sse", "AES256"), 3, "KMS")
         endpoint = "--s3-virtual-host", "--s3-endpoint", f"{self.s3.endpoint}/{BUCKET}"

@@ -23,8 +23,15 @@ class S3Test(ArchiveCase):
         super().setUp()
         self.prefix = f"{self._testMethodName}/a b&c+é="
         self.location = f"s3://{BUCKET}/{self.prefix}/"
+
+    def start_source(self):
         self.cluster = self.start_ports()
         self.load(self.cluster, range(300), "private")
+
+    def share_source(self):
+        """Not for a test with an archiver, which the cluster would remember."""
+        self.share(self.start_source)
+        self.addCleanup(self.cluster.covey, "keyspace", "remove", "copy", "--yes")
 
     def covey(self, command, *options):
         return self.cluster.covey(command, self.location, *options)
@@ -39,6 +46,7 @@ class S3Test(ArchiveCase):
         return f"--encryption-key-file={self.directory / text}"
 
     def test_transient_errors_and_lost_responses_are_retried(self):
+        self.share_source()
         faults = [(503, "SlowDown"), LOST_RESPONSE, (400, "RequestTimeout"), None]
         attempts = collections.Counter()
 
@@ -54,12 +62,14 @@ class S3Test(ArchiveCase):
         self.check_restore(proxy.option)
 
     def test_a_backup_on_a_later_page_of_the_listing_is_found(self):
+        self.share_source()
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             list(pool.map(lambda i: self.s3.put(f"{self.prefix}/0{i}", b""), range(1001)))
         self.done(self.covey("backup"))
         self.check_restore()
 
     def test_a_full_bucket_leaves_nothing_and_the_archiver_recovers(self):
+        self.start_source()
         refused = [".rows"]
 
         def fault(method, path):
@@ -78,6 +88,7 @@ class S3Test(ArchiveCase):
         self.check_restore()
 
     def test_an_unfinished_backup_is_ignored_but_a_lost_manifest_is_not(self):
+        self.share_source()
         self.done(self.covey("backup"))
         newest = f"{self.prefix}/{json.loads(self.done(self.covey('backup', '--json')))['id']}"
         self.s3.delete(f"{newest}/manifest.json")
@@ -86,6 +97,7 @@ class S3Test(ArchiveCase):
         self.check_restore()
 
     def test_encrypted_backups_and_points_need_their_key_and_detect_changes(self):
+        self.start_source()
         key = self.key_option("right")
         self.done(self.covey("backup", key))
         self.start_archiver(self.cluster, key).stop()
@@ -104,12 +116,14 @@ class S3Test(ArchiveCase):
         self.check_restore(key)
 
     def test_a_key_refuses_backups_that_are_not_encrypted(self):
+        self.share_source()
         self.done(self.covey("backup"))
         self.refused(self.covey("restore", self.key_option("right")), 2, "is not encrypted")
         header = self.covey("backup", self.key_option("-----BEGIN"))
         self.assertEqual((header.code, "not a key" in header.err), (2, True))
 
     def test_credentials_come_from_the_environment_or_a_file_that_may_change(self):
+        self.start_source()
         for name, value, words in (
             ("AWS_SECRET_ACCESS_KEY", "wrong", "SignatureDoesNotMatch"),
             ("AWS_SECRET_ACCESS_KEY", "", "--s3-credentials-file"),
@@ -130,6 +144,7 @@ class S3Test(ArchiveCase):
         self.check_restore()
 
     def test_two_archivers_do_not_fork_the_chain(self):
+        self.start_source()
         archivers = [self.start_archiver(self.cluster) for _ in range(2)]
         redis = self.redis(self.cluster)
 

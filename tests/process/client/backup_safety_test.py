@@ -3,18 +3,23 @@
 import json
 import pathlib
 import shlex
+import tempfile
 import unittest
 from typing import Any
 
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
 
+LINEARIZABLE = {"default": {"replication": 1, "policy": "linearizable"}}
+
 
 class BackupSafetyTest(ProcessTest):
     def setUp(self) -> None:
+        self.backups = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "backups"
+
+    def start_node(self) -> None:
         keyspaces = {"default": {"replication": 1}, "lww": {"replication": 1, "policy": "lww"}}
         self.cluster = self.start_cluster(1, keyspaces)
         self.covey = self.cluster.covey
-        self.backups = self.cluster.home / "backups"
 
     def backup(self, *options: str) -> pathlib.Path:
         made = self.done(self.covey("backup", self.backups, "--json", *options))
@@ -31,6 +36,7 @@ class BackupSafetyTest(ProcessTest):
         def in_both(*command: str) -> list[Any]:
             return [self.covey("--keyspace", x, *command) for x in ("default", "lww")]
 
+        self.share(self.start_node)
         in_both("put", "k", "saved")
         self.backup()
         in_both("set", "k", "brief", "--ttl-s", "1")
@@ -55,12 +61,14 @@ class BackupSafetyTest(ProcessTest):
         self.assertEqual(int(self.done(cluster.covey("count"))), len(keys))
 
     def test_a_backup_removes_only_its_own_leftovers(self) -> None:
+        self.share(self.start_node)
         for name in "mail.unfinished", "2020-01-01T00-00-00Z.unfinished":
             (self.backups / name).mkdir(parents=True)
         made = self.backup()
         self.assertEqual({x.name for x in self.backups.iterdir()}, {made.name, "mail.unfinished"})
 
     def test_a_full_backup_refuses_the_directory_of_another_cluster(self) -> None:
+        self.share(self.start_node)
         staging = Cluster(1, {"default": {"replication": 1}}, {"cluster.name": "staging"})
         self.own(staging)
         staging.start()
@@ -71,6 +79,7 @@ class BackupSafetyTest(ProcessTest):
         self.backup("--full")
 
     def test_a_changed_manifest_is_damaged_but_a_reformatted_or_old_one_is_not(self) -> None:
+        self.share(self.start_node)
         path = self.backup() / "manifest.json"
         valid = path.read_bytes()
         for old, new in (b'ttl_s": 0', b'ttl_s": 1'), (b"checksum", b"checksul"), (b"w", b"\xf7"):
@@ -85,6 +94,7 @@ class BackupSafetyTest(ProcessTest):
         self.assertEqual(self.problems(), [""])
 
     def test_an_incremental_backup_is_as_broken_as_its_base(self) -> None:
+        self.share(self.start_node)
         base, incremental, full = self.backup(), self.backup(), self.backup("--full")
         (base / "default-9.rows").unlink()
         self.assertEqual(["default-9.rows" in x for x in self.problems()], [True, True, False])
@@ -92,6 +102,7 @@ class BackupSafetyTest(ProcessTest):
         self.assertEqual(self.problems("--at", full.name), [""])
 
     def test_a_restore_names_differing_settings_and_the_command_to_apply_them(self) -> None:
+        self.start_node()
         settings = "--replication 1 --ttl-s 600 --read ONE --write-quorum strict --hash-tags on"
         self.done(self.covey("keyspace", "add", "old", *settings.split()))
         self.backup()
@@ -109,9 +120,11 @@ class BackupSafetyTest(ProcessTest):
             listed = json.loads(self.done(self.covey("keyspace", "list", "--json")))
             return next(x["policy"] for x in listed["keyspaces"] if x["name"] == "default")
 
-        old = self.start_cluster(1, {"default": {"replication": 1, "policy": "linearizable"}})
+        self.start_node()
+        old = self.share(self.start_cluster, 1, LINEARIZABLE)
         self.done(old.covey("set", "balance", "100"))
         self.done(old.covey("backup", self.backups))
+        self.done(old.covey("delete", "balance"))
         asked = self.covey("restore", self.backups, "--as", "default")
         self.done(asked)
         self.assertIn("no longer linearizable", asked.err)
@@ -128,7 +141,7 @@ class BackupSafetyTest(ProcessTest):
         self.assertEqual(self.done(self.covey("get", "balance")), b"100")
 
     def test_a_restore_replaces_no_keyspace_whose_replica_is_down(self) -> None:
-        old = self.start_cluster(1, {"default": {"replication": 1, "policy": "linearizable"}})
+        old = self.share(self.start_cluster, 1, LINEARIZABLE)
         self.done(old.covey("backup", self.backups))
         new = self.start_cluster(3, {"default": {"replication": 3}})
         new["n3"].terminate()

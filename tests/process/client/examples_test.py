@@ -25,7 +25,7 @@ class ExamplesTest(ProcessTest):
         self.assertIn(b"Bob's item 0", cart.out)
 
     def test_updates_of_a_linearizable_cart_are_not_lost(self):
-        cluster = self.start_cluster(1, LINEARIZABLE)
+        cluster = self.share(self.start_cluster, 1, LINEARIZABLE)
         cart = run_program([EXAMPLES / "shopping_cart", cluster.addresses()])
         self.assertIn(b"Items: 40 of 40", self.done(cart))
 
@@ -46,7 +46,7 @@ class ExamplesTest(ProcessTest):
         return process, token_in
 
     def test_a_paused_leader_is_fenced_off(self):
-        cluster = self.start_cluster(1, LINEARIZABLE)
+        cluster = self.share(self.start_cluster, 1, LINEARIZABLE)
 
         def work_of(name):
             return cluster.covey("get", "{election}work:" + name).out

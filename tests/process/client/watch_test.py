@@ -162,13 +162,13 @@ class WatchTest(ProcessTest):
         self.done(cluster.covey("watch", "--once", "--only-given", via="n1 n2"))
 
     def test_a_watch_ends_after_its_time(self):
-        cluster = self.start_cluster(1)
+        cluster = self.share(self.start_cluster, 1)
         lines = self.done(cluster.covey("watch", "--for-s", 1)).decode().splitlines()
         self.assertEqual(len(lines), 1, lines)
         self.assertRegex(lines[0], r"^\d{4}-\d\d-\d\dT[\d:.]+Z n1 \(\S+\) is up: run \d+")
 
     def test_output_that_cannot_be_written_ends_the_watch(self):
-        cluster = self.start_cluster(1)
+        cluster = self.share(self.start_cluster, 1)
         with open("/dev/full", "wb") as full:
             ended = subprocess.run(
                 [COVEY, "--node", cluster["n1"].address, "watch"],
@@ -213,7 +213,7 @@ class TlsWatchTest(ProcessTest):
         watch.wait_for("node_up", "n3", i)
 
     def test_who_has_no_certificate_meets_nobody(self):
-        cluster = self.start_secured()
+        cluster = self.start_cluster(1, certificates=self.certificates)
         cluster.options = []
         watch = Watch(self, cluster)
         _, down = watch.wait_for("node_down", "")

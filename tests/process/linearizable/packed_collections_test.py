@@ -87,11 +87,12 @@ class CompareTest(DifferentialCase):
 
 
 class PackingTest(TransactionCase):
-    def setUp(self) -> None:
-        self.start(1, splits="manual")
+    def connect_to_shared_node(self) -> None:
+        self.share_node(splits="manual")
         self.connection = self.open()
 
     def test_a_collection_spills_above_a_limit_and_is_packed_again_at_half(self) -> None:
+        self.connect_to_shared_node()
         run = self.connection.run
         # Each field takes 3 bytes besides its value, or 4 if that has 128 bytes or more.
         steps: list[tuple[Command, bool]] = [
@@ -114,6 +115,7 @@ class PackingTest(TransactionCase):
             self.assertEqual(run(["EXPIRETIME", key]), f":{FAR_FUTURE}", command)
 
     def test_a_scan_misses_nothing_while_a_collection_is_packed_and_spills_again(self) -> None:
+        self.connect_to_shared_node()
         run = self.connection.run
         kept, passing = range(50), range(50, 300)
         for scan, add, remove in ("HSCAN", "HSET", "HDEL"), ("SSCAN", "SADD", "SREM"):
@@ -133,6 +135,7 @@ class PackingTest(TransactionCase):
                 self.assertEqual([found.count(b"%d" % x) for x in kept], [1] * len(kept))
 
     def test_every_form_survives_a_split_a_crash_and_a_backup(self) -> None:
+        self.start(1, splits="manual")
         client = self.connect()
         # The sizes before and after the removals: packed, spilled, and packed again.
         sizes = [(2, 2), (128, 128), (129, 129), (200, 65), (200, 64), (200, 2)] * 4

@@ -158,7 +158,7 @@ class LockedKeyTest(TransactionCase):
 
 class SingleNodeTest(TransactionCase):
     def setUp(self):
-        self.start(1, **SPANNING)
+        self.share_node(**SPANNING)
 
     def test_native_steps_and_conditions_span_partitions(self):
         steps = [step("put", "a", value="5"), step("increment", "b", by=2), step("get", "c"),
@@ -226,6 +226,7 @@ class SingleNodeTest(TransactionCase):
     def test_a_block_wakes_blocked_clients_and_sends_notifications(self):
         client = self.connect()
         client.config_set("notify-keyspace-events", "El")
+        self.addCleanup(client.config_set, "notify-keyspace-events", "")
         subscriber = self.open()
         subscriber.run(["SUBSCRIBE", "__keyevent@0__:rpush"])
         waiters = {key: self.open() for key in KEYS}

@@ -21,7 +21,7 @@ SAMPLE = re.compile(
 
 @unittest.skipIf(redis is None, "python3-redis is not installed")
 class RequestMetricsTest(HttpTest):
-    def setUp(self) -> None:
+    def start(self) -> None:
         self.cluster = Cluster(1, {x: {"policy": x} for x in POLICIES})
         self.own(self.cluster)
         self.open_ports(self.cluster)
@@ -44,6 +44,7 @@ class RequestMetricsTest(HttpTest):
         )
 
     def test_pipelines_and_transactions_count_each_command(self) -> None:
+        self.share(self.start)
         for policy in POLICIES:
             client = self.client(policy)
             for transaction in False, True:
@@ -58,6 +59,7 @@ class RequestMetricsTest(HttpTest):
                     )
 
     def test_a_blocking_command_counts_once(self) -> None:
+        self.share(self.start)
         client = self.client("linearizable")
         before = self.counts("linearizable")
         puts = self.cluster.statistic("n1", "requests.puts")
@@ -67,6 +69,7 @@ class RequestMetricsTest(HttpTest):
         self.assertEqual(self.cluster.statistic("n1", "requests.puts"), puts + 1)
 
     def test_writes_that_a_full_disk_refuses_count_as_failed(self) -> None:
+        self.start()
         self.client("linearizable")
         node = self.cluster["n1"]
         node.terminate()

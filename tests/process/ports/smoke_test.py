@@ -31,7 +31,7 @@ def item_of(key: str) -> dict[str, dict[str, str]]:
     return {"id": {"S": key}, "value": {"S": value_of(key, "PutItem")}}
 
 
-class SmokeTest(PresetCase, HttpTest):
+class SmokeCase(PresetCase, HttpTest):
     def start_with_all_policies(self) -> None:
         self.start_preset(3, **SETTINGS)
         for policy, database in DATABASES.items():
@@ -97,21 +97,37 @@ class SmokeTest(PresetCase, HttpTest):
         self.assertEqual(writing.set("page", value_of("page", writer)), "STORED")
         self.assertEqual(reading.get("page"), value_of("page", writer))
 
+
+class SmokeTest(SmokeCase):
     def test_every_node_returns_what_one_node_has_stored(self) -> None:
-        self.start_with_all_policies()
+        self.share(self.start_with_all_policies)
         self.write("n1", "key", POLICIES)
         for node in self.cluster:
             self.check(node.name, "key", POLICIES)
             self.check_memcached("n1", node.name)
 
     def test_the_http_port_serves_health_metrics_status_and_the_console(self) -> None:
-        node = self.start_preset(**SETTINGS)["n1"]
+        self.share(self.start_with_all_policies)
+        node = self.cluster["n1"]
         wait_until(lambda: self.ask(node, "/health/ready")[0] == 200, WAIT_SECONDS, "n1 is ready")
         self.assertRegex(self.ask(node, "/metrics")[2], r"(?m)^covey_\w+ \d")
         status = json.loads(self.ask(node, "/status.json")[2])
-        self.assertEqual([x["name"] for x in status["members"]], ["n1"])
+        self.assertEqual([x["name"] for x in status["members"]], ["n1", "n2", "n3"])
         self.assertIn("<title>", self.ask(node, "/")[2])
 
+    def test_a_new_cluster_has_the_data_of_a_backup_after_a_restore(self) -> None:
+        self.share(self.start_with_all_policies)
+        self.write("n1", "saved", STORED_POLICIES)
+        backups = self.cluster.home / "backups"
+        self.covey("n2", "backup", backups)
+
+        self.start_preset(3, **SETTINGS)
+        self.covey("n1", "restore", backups)
+        self.wait_until_served(STORED_POLICIES)
+        self.check("n3", "saved", STORED_POLICIES)
+
+
+class FailoverTest(SmokeCase):
     def test_the_other_nodes_keep_the_data_and_take_writes_when_a_leader_is_killed(self) -> None:
         self.start_with_all_policies()
         self.write("n1", "before", STORED_POLICIES)
@@ -134,18 +150,6 @@ class SmokeTest(PresetCase, HttpTest):
         self.cluster.wait_until_whole()
         self.wait_until_served(STORED_POLICIES)
         self.check(leader, "after", STORED_POLICIES)
-
-    def test_a_new_cluster_has_the_data_of_a_backup_after_a_restore(self) -> None:
-        self.start_with_all_policies()
-        self.write("n1", "key", STORED_POLICIES)
-        backups = self.cluster.home / "backups"
-        self.covey("n2", "backup", backups)
-        self.cluster.terminate_all()
-
-        self.start_preset(3, **SETTINGS)
-        self.covey("n1", "restore", backups)
-        self.wait_until_served(STORED_POLICIES)
-        self.check("n3", "key", STORED_POLICIES)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from tests.harness import skips
 from tests.harness.clocks import fake_clock, set_clock_offset
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
 from tests.harness.expiring_fields import FAR_MS, fill, times_of
-from tests.harness.redis_case import with_redis
+from tests.harness.redis_case import empty_databases, with_redis
 from tests.harness.redis_differential import SEED, Author
 from tests.harness.redis_servers import REDIS_8, VALKEY
 from tests.harness.resp import Connection
@@ -124,9 +124,11 @@ class FieldExpiryTest(ProcessTest):
             self.assertEqual(client.run(["HRANDFIELD", key]), b"kept")
 
     def test_fields_expire_without_a_read_and_announce_it(self) -> None:
-        self.start(1)
+        self.share(self.start, 1)
+        empty_databases(self.ports)
         client, listener = self.connect("n1"), self.connect("n1")
         client.run(["CONFIG", "SET", "notify-keyspace-events", "Kgh"])
+        self.addCleanup(client.run, ["CONFIG", "SET", "notify-keyspace-events", ""])
         listener.run(["SUBSCRIBE", "__keyspace@0__:h"])
         client.run(["HSET", "h", "a", 1, "b", 2])
         client.run(["HPEXPIRE", "h", 1, "FIELDS", 1, "a"])
@@ -145,7 +147,7 @@ class FieldExpiryTest(ProcessTest):
 
     @needs_valkey
     def test_dump_and_restore_exchange_the_times_with_redis_and_valkey(self) -> None:
-        self.start(1)
+        self.share(self.start, 1)
         ours = self.connect("n1")
         redis, valkey = (
             self.enterContext(Connection(start_valkey(self.addCleanup, program=x)))

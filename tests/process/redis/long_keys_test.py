@@ -6,7 +6,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
-from tests.harness.redis_case import RedisCase, connect, reply_or_error, with_redis
+from tests.harness.redis_case import RedisCase, connect, empty_databases, reply_or_error, with_redis
 from tests.harness.resp import Connection
 
 WAIT_SECONDS = 60
@@ -32,6 +32,11 @@ class LongKeysTest(RedisCase):
         self.cluster, self.ports = self.start_redis(1, keyspaces, **knobs)
         return self.client(0)
 
+    def share_node(self) -> Any:
+        self.share(self.start)
+        empty_databases(self.ports)
+        return self.client(0)
+
     def client(self, database: int, node: str = "n1") -> Any:
         client = connect(self.ports[node], database)
         self.addCleanup(client.close)
@@ -39,7 +44,7 @@ class LongKeysTest(RedisCase):
         return client
 
     def test_a_long_key_works_with_every_feature(self) -> None:
-        client, key, queue = self.start(), url(0, LIMIT), url(1)
+        client, key, queue = self.share_node(), url(0, LIMIT), url(1)
         watcher, waiter = (self.enterContext(Connection(self.ports["n1"])) for _ in range(2))
         watcher.run(["HELLO", 3])
         watcher.run(["CLIENT", "TRACKING", "ON"])
@@ -61,7 +66,7 @@ class LongKeysTest(RedisCase):
         self.assertEqual((cache.get(key), cache.keys()), ("cached", [key]))
 
     def test_many_keys_that_expire_together_are_deleted(self) -> None:
-        client = self.start()
+        client = self.share_node()
         script = (
             "for i = 1, 1500 do redis.call('set', KEYS[1] .. i, 1, 'pxat', ARGV[1] + 2000) end"
         )
@@ -98,7 +103,7 @@ class LongKeysTest(RedisCase):
         return self.done(self.cluster.covey(*arguments))
 
     def test_a_longer_key_is_absent_under_every_policy(self) -> None:
-        self.start()
+        self.share_node()
         for database, name in enumerate(KEYSPACES):
             client = self.client(database)
             key = url(0, LIMIT + 1 if database < 2 else 1025)

@@ -23,7 +23,7 @@ def send_and_leave(port: int, text: bytes) -> None:
 @unittest.skipIf(redis is None, "python3-redis is not installed")
 class RedisAnswersTest(RedisCase):
     def test_large_answers_wait_for_their_client(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         client = redis.Redis(port=ports["n1"])
         client.set("large", LARGE)
         client.set("a", 1)
@@ -46,19 +46,19 @@ class RedisAnswersTest(RedisCase):
         self.assertIn("too large", str(others[-1]))
 
     def test_what_a_client_sent_before_it_left_is_executed(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         client = redis.Redis(port=ports["n1"])
         send_and_leave(ports["n1"], b"SET n 0\r\n" + b"INCR n\r\n" * 1000 + b"MULTI\r\nINCR n\r\n")
         wait_until(lambda: client.get("n") == b"1000", 120, "all increments")
 
     def test_answers_wait_for_clients_that_send_all_first(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         value, n = b"x" * 100_000, 300
         with Connection(ports["n1"]) as connection:
             self.assertEqual(connection.run_pipeline([["ECHO", value]] * n).count(value), n)
 
     def test_renaming_a_key_loses_nothing(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         clients = [redis.Redis(port=ports["n1"]) for _ in range(2)]
 
         def take(i: int) -> bool:
@@ -131,7 +131,7 @@ class RedisAnswersTest(RedisCase):
             clients[0].delete(*keys)
 
     def test_scripts_and_commands_of_several_keys_take_one(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         client = redis.Redis(port=ports["n1"])
         lock = "return redis.call('msetnx', KEYS[1], ARGV[1])"
         self.assertEqual([client.eval(lock, 1, "k", x) for x in "ab"], [1, 0])

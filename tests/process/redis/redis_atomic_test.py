@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
-from tests.harness.redis_case import RedisCase, redis, with_redis
+from tests.harness.redis_case import RedisCase, empty_databases, redis, with_redis
 
 KEYS = [f"k{i}" for i in range(40)]
 
@@ -36,6 +36,12 @@ class RedisAtomicTest(RedisCase):
             for db in (0, 1)
         ]
 
+    def share_both_policies(self):
+        """The same for tests that break no node. The databases are empty."""
+        cluster, policies = self.share(self.start_both_policies)
+        empty_databases({x.name: x.knobs["redis.port"] for x in cluster})
+        return cluster, policies
+
     def test_a_paused_node_neither_fails_nor_repeats_commands(self):
         cluster, policies = self.start_both_policies()
         cluster["n3"].freeze()
@@ -48,7 +54,7 @@ class RedisAtomicTest(RedisCase):
             self.assertEqual(each(n3, "INCR"), {13})
 
     def test_races_between_nodes(self):
-        _, policies = self.start_both_policies()
+        _, policies = self.share_both_policies()
         for n1, n2, _ in policies:
             for check in self.check_multi, self.check_expire, self.check_rename, self.check_watch:
                 with self.subTest(check.__name__):
@@ -95,7 +101,7 @@ class RedisAtomicTest(RedisCase):
             self.assertEqual(pipe.execute(), expected)
 
     def test_a_long_transaction_commits_while_another_node_updates_its_key(self):
-        _, ((n1, n2, _), _) = self.start_both_policies()
+        _, ((n1, n2, _), _) = self.share_both_policies()
         pipe = n1.pipeline().incrby("k", 1_000_000)
         for _ in range(35):
             pipe.eval("while true do end", 1, "k")
@@ -109,7 +115,7 @@ class RedisAtomicTest(RedisCase):
         self.assertEqual(int(n2.get("k")), 1_000_000 + count)
 
     def test_an_older_sibling_stays_hidden_when_the_latest_expires(self):
-        _, ((n1, _, _), _) = self.start_both_policies()
+        _, ((n1, _, _), _) = self.share_both_policies()
         raw = redis.Redis("127.0.0.1", n1.get_connection_kwargs()["port"])
         n1.set("k", "old")
         raw.execute_command("COVEY.PUT", "k", "new", "", 100)

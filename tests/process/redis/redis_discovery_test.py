@@ -42,7 +42,7 @@ class DiscoveryTest(ProcessTest):
         return wait_until(named_leader, WAIT_SECONDS, f"{asked.name} names the leader")
 
     def test_every_node_is_a_sentinel_that_names_the_leader(self) -> None:
-        nodes = self.start()
+        nodes = self.share(self.start)
         for node in nodes:
             leader = self.wait_for_master(node)
             client = self.client(node)
@@ -110,7 +110,7 @@ class DiscoveryTest(ProcessTest):
                 break
 
     def test_slot_maps_list_every_node(self) -> None:
-        nodes = self.start()
+        nodes = self.share(self.start)
         ports = set(map(self.port, nodes))
         for node in nodes:
             client = self.client(node)

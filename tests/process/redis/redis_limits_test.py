@@ -40,8 +40,16 @@ class RedisLimitsTest(RedisCase):
         self.node, self.port = cluster["n1"], ports["n1"]
         return self.client()
 
+    def share_node(self, **settings: Any) -> Any:
+        """Not for a test that measures the peak memory, or that leaves commands running."""
+        cluster, ports = self.share_redis(1, **settings)
+        self.node, self.port = cluster["n1"], ports["n1"]
+        return self.client()
+
     def client(self) -> Any:
-        return redis.Redis("127.0.0.1", self.port, socket_timeout=30)
+        client = redis.Redis("127.0.0.1", self.port, socket_timeout=30)
+        self.addCleanup(client.connection_pool.disconnect)
+        return client
 
     def send(self, commands: bytes) -> socket.socket:
         connection = socket.create_connection(("127.0.0.1", self.port), 30)
@@ -59,7 +67,7 @@ class RedisLimitsTest(RedisCase):
         return memory_mb(self.node)
 
     def test_runaway_scripts_and_patterns_fail(self) -> None:
-        client = self.start_node()
+        client = self.share_node()
         for script, error in RUNAWAY_SCRIPTS:
             with self.assertRaisesRegex(redis.ResponseError, error, msg=script[:200]):
                 client.eval(script, 1, "k")
@@ -73,7 +81,7 @@ class RedisLimitsTest(RedisCase):
             client.sscan("long", match="*" + "x" * 500_000 + "y")
 
     def test_bounded_lua_functions_behave_like_the_originals(self) -> None:
-        client = self.start_node()
+        client = self.share_node()
         for script, expected in (
             ("return {unpack({1, 2, 3}, 2)}", [2, 3]),
             ("return {xpcall(function() return 2, 3 end, error)}", [1, 2, 3]),
@@ -116,7 +124,7 @@ class RedisLimitsTest(RedisCase):
         self.assertLess(self.peak_mb() - before, 400)
 
     def test_a_transaction_does_not_delete_what_it_could_not_return(self) -> None:
-        client = self.start_node()
+        client = self.share_node()
         keys = [f"key{i}" for i in range(40)]
         for key in keys:
             client.set(key, LARGE)
@@ -126,7 +134,7 @@ class RedisLimitsTest(RedisCase):
         self.assertEqual(client.exists(*keys), len(keys))
 
     def test_open_transactions_share_a_budget(self) -> None:
-        first = self.start_node(**{"limits.answers-mb": 32})
+        first = self.share_node(**{"limits.answers-mb": 32})
         first.execute_command("MULTI")
         for _ in range(20):
             first.set("k", LARGE)
@@ -139,10 +147,13 @@ class RedisLimitsTest(RedisCase):
         self.assertLess(first.info("memory")["mem_clients_normal"], 1000)
 
     def test_clients_that_do_not_read_cannot_exceed_the_budget(self) -> None:
-        client = self.start_node(**{"limits.answers-mb": 32})
+        client = self.share_node(**{"limits.answers-mb": 32})
         client.hset("hash", "f", LARGE)
+        dropped = self.node.log_text().count("disconnecting")
         frozen = [self.send(b"HMGET hash" + b" f" * 25 + b"\r\n") for _ in range(6)]
-        wait_until(lambda: "disconnecting" in self.node.log_text(), 30, "a client is dropped")
+        wait_until(
+            lambda: self.node.log_text().count("disconnecting") > dropped, 30, "a client is dropped"
+        )
         self.assertEqual(client.hstrlen("hash", "f"), len(LARGE))
         for connection in frozen:
             connection.close()
@@ -172,7 +183,7 @@ class RedisLimitsTest(RedisCase):
         self.assertLessEqual(max(keepalive), 60 * os.sysconf("SC_CLK_TCK"))
 
     def test_overload_makes_commands_wait(self) -> None:
-        client = self.start_node(**{"limits.answers-mb": 32})
+        client = self.share_node(**{"limits.answers-mb": 32})
         keys = [f"large{i}" for i in range(40)]
         for key in keys:
             client.set(key, LARGE)

@@ -17,7 +17,7 @@ from tests.harness.redis_case import KEYSPACES, RedisCase, redis, with_redis
 @unittest.skipUnless(shutil.which("redis-cli"), "redis-tools is not installed")
 class RedisToolsTest(RedisCase):
     def test_all_nodes_answer_for_all_keys(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         n1, n2, _ = ports.values()
         self.assertEqual(self.talk(n1, "set a 5", "incr a", "get nothing"), "OK\n6\n\n")
         several = self.talk(n2, "incr a", "mset b 1 c 2", "mget a b c d")
@@ -28,7 +28,8 @@ class RedisToolsTest(RedisCase):
         self.assertEqual(self.talk(n1, "flushdb", "dbsize"), "OK\n0\n")
 
     def test_covey_clients_lists_a_redis_connection_until_it_closes(self) -> None:
-        cluster, ports = self.start_redis()
+        cluster, ports = self.share_redis()
+        wait_until(lambda: not cluster.client_labels("n1", "redis"), 30, "no earlier client")
 
         def listed() -> list[Any]:
             rows = json.loads(self.done(cluster.covey("clients", "--json")))["clients"]
@@ -71,7 +72,7 @@ class RedisToolsTest(RedisCase):
         self.assertRegex(table, r" covey .* - +cron\? +-\n")
 
     def test_the_benchmark_of_redis_runs_on_one_node_and_on_the_cluster(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         modes: list[list[str]] = [[], ["--cluster"]]
         for mode in modes:
             done = subprocess.run(
@@ -101,7 +102,7 @@ class RedisToolsTest(RedisCase):
 
 class RedisSocketTest(RedisCase):
     def test_a_node_whose_port_is_taken_does_not_join(self) -> None:
-        cluster, ports = self.start_redis(1)
+        cluster, ports = self.share_redis(1)
         n2 = cluster.add_joiner("n2", via="n1", **{"redis.port": PORT_POOL.take()})
         for knob in "redis.port", "http.port":
             refused = n2.start_refused(**{knob: ports["n1"]})
@@ -110,7 +111,7 @@ class RedisSocketTest(RedisCase):
         self.assertEqual([x["name"] for x in members], ["n1"])
 
     def test_what_is_no_command_costs_its_connection_alone(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         (port,) = ports.values()
         good = socket.create_connection(("127.0.0.1", port), 10)
         for nonsense in b"*1\r\n$99999999999\r\n", b"*-x\r\n", b"*1\r\n+OK\r\n", b"a" * 70_000:
@@ -188,7 +189,7 @@ class RedisPyTest(RedisCase):
         self.assertEqual(sum(values), sum(counted))
 
     def test_an_increment_goes_on_from_what_others_set_meanwhile(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         over = threading.Event()
 
         def work() -> None:
@@ -233,7 +234,7 @@ class RedisPyTest(RedisCase):
             client.execute_command("SELECT", 2)
 
     def test_scripts_of_one_key_are_atomic(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         client = redis.Redis(port=ports["n1"])
         limit = client.register_script(
             "local n = redis.call('incrby', KEYS[1], ARGV[1])\n"
@@ -268,7 +269,7 @@ class RedisPyTest(RedisCase):
         self.assertTrue(client.ping())
 
     def test_scripts_see_and_leave_what_they_do_in_redis(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         client = redis.Redis(port=ports["n1"], username="default", password="any")
         for script, expected in (
             ("redis.call('set', KEYS[1], 1700000000123456) return redis.call('get', KEYS[1])",)
@@ -291,7 +292,7 @@ class RedisPyTest(RedisCase):
             client.script_load("return (")
 
     def test_hashes_and_sets(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         clients = [redis.Redis(port=port) for port in ports.values()]
         for client in clients:
             self.assertEqual(client.hset("h", mapping={f"f{client}": 1, "n": 0}) > 0, True)
@@ -314,7 +315,7 @@ class RedisPyTest(RedisCase):
             clients[0].get("h")
 
     def test_what_is_refused_harms_nothing_else(self) -> None:
-        _, ports = self.start_redis(1)
+        _, ports = self.share_redis(1)
         client = redis.Redis(port=ports["n1"])
         large = client.pipeline(transaction=False)
         large.set("a", 1).set("b", b"x" * 1_100_000).set("c", 3)
@@ -337,7 +338,7 @@ class RedisPyTest(RedisCase):
         self.assertIsNone(client.get("a"))
 
     def test_the_client_of_a_redis_cluster_sends_keys_to_their_homes(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         nodes = redis.Redis(port=ports["n1"])
         wait_until(lambda: len(nodes.cluster("nodes")) == 3, 20, "all have told their ports")
         client = redis.RedisCluster(host="127.0.0.1", port=ports["n1"])

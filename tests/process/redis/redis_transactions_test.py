@@ -19,7 +19,7 @@ def in_parallel(runs: list[Any]) -> None:
 @unittest.skipIf(redis is None, "python3-redis is not installed")
 class RedisTransactionsTest(RedisCase):
     def test_watched_keys_change_only_from_what_was_seen(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         clients = [redis.Redis(port=port) for port in ports.values()]
 
         def count(client: Any) -> None:
@@ -65,7 +65,7 @@ class RedisTransactionsTest(RedisCase):
         self.assertEqual(clients[0].get("n"), b"2")
 
     def test_the_last_command_of_a_transaction_comes_last(self) -> None:
-        _, ports = self.start_redis()
+        _, ports = self.share_redis()
         writer, reader = (redis.Redis(port=ports[name]) for name in ("n1", "n2"))
         keys = [f"k{i}" for i in range(300)]
         done = threading.Event()
