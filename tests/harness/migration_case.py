@@ -9,7 +9,7 @@ import unittest
 from typing import Any
 
 from tests.harness.cluster import PORT_POOL, wait_until
-from tests.harness.redis_case import RedisCase, redis
+from tests.harness.redis_case import RedisCase, empty_databases, redis
 from tests.harness.redis_servers import SERVER
 
 LINEARIZABLE = {"policy": "linearizable"}
@@ -82,27 +82,34 @@ def contents(client: Any) -> dict[bytes, Any]:
 
 @unittest.skipIf(redis is None or SERVER is None, "python3-redis or redis-tools is missing")
 class MigrationCase(RedisCase):
+    """The tests of a class share the node. Each begins without keys and functions."""
+
     keyspaces = KEYSPACES
 
     def setUp(self) -> None:
         keyspaces = {name: x | {"replication": 1} for name, x in self.keyspaces.items()}
-        self.cluster, ports = self.start_redis(
-            1, keyspaces, **{"redis.databases": json.dumps([*KEYSPACES])}
+        self.cluster, ports = self.share(
+            self.start_redis, 1, keyspaces, **{"redis.databases": json.dumps([*KEYSPACES])}
         )
         self.port = ports["n1"]
         self.default, self.db1, self.plain = (self.connect(self.port, i) for i in range(3))
         home = tempfile.TemporaryDirectory(prefix="covey-migration-")
         self.addCleanup(home.cleanup)
         self.home = pathlib.Path(home.name)
-        for name in "default", "db1":
-            wait_until(lambda: self.covey(name, "count").code == 0, 60, "a leader")
+        # The node still runs the commands that a killed import has sent.
+        wait_until(
+            lambda: self.default.info("clients")["connected_clients"] == 1, 60, "no other client"
+        )
+        empty_databases(ports)
+        for client in self.default, self.db1:
+            client.execute_command("FUNCTION", "FLUSH")
 
     def covey(self, keyspace: str, *arguments: Any, **options: Any) -> Any:
         return self.cluster.covey("--keyspace", keyspace, *arguments, **options)
 
     def connect(self, port: int, database: int = 0) -> Any:
         client = redis.Redis("127.0.0.1", port, database, socket_timeout=60)
-        self.addCleanup(client.close)
+        self.addCleanup(client.connection_pool.disconnect)
         return client
 
     def start_server(self, program: Any = SERVER, *first: str) -> Any:

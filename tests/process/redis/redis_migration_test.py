@@ -163,6 +163,11 @@ class DumpTest(MigrationCase):
 
 
 class KeyspaceTest(MigrationCase):
+    def convert_to_db1(self, source: str) -> None:
+        self.done(self.cluster.covey("keyspace", "convert", source, "db1"))
+        # A conversion leaves its source read-only.
+        self.done(self.cluster.covey("keyspace", "alter", source, "--read-only", "off"))
+
     def test_backups_and_exports_keep_all_types(self) -> None:
         fill_all_types(self.default)
         backups = self.home / "backups"
@@ -184,7 +189,7 @@ class KeyspaceTest(MigrationCase):
         self.done(self.covey("db1", "import", "-", stdin=lines))
         self.assert_holds(self.db1, expected)
         self.db1.flushdb()
-        self.done(self.cluster.covey("keyspace", "convert", "default", "db1"))
+        self.convert_to_db1("default")
         self.assert_holds(self.db1, expected)
 
     def test_copy_and_move_keep_all_types(self) -> None:
@@ -224,7 +229,7 @@ class KeyspaceTest(MigrationCase):
         fill_basic_types(client)
         client.rename("small hash", "renamed")
         self.assertEqual(client.hlen("renamed"), 3)
-        self.done(self.cluster.covey("keyspace", "convert", "plain", "db1"))
+        self.convert_to_db1("plain")
         self.assert_holds(self.db1, contents(client))
 
     def test_scan_returns_about_count_keys(self) -> None:
