@@ -23,12 +23,25 @@ class StartTest(ProcessTest):
         self.done(cluster.covey("put", "key", "value"))
         return cluster
 
+    def stopped_node(self, stop):
+        """Returns the node, and a function that resets its data directory to this state."""
+        cluster = self.one_node()
+        node, saved = cluster["n1"], cluster.home / "saved"
+        getattr(node, stop)()
+        shutil.copytree(node.data, saved)
+
+        def reset():
+            shutil.rmtree(node.data)
+            shutil.copytree(saved, node.data)
+
+        return node, reset
+
     def check_serves(self, cluster):
         self.assertEqual(self.done(cluster.covey("get", "key")), b"value")
         self.done(cluster.covey("put", "another", "value"))
 
     def test_a_second_process_on_a_data_directory_is_turned_away(self):
-        cluster = self.one_node()
+        cluster = self.share(self.one_node)
         pid = str(cluster["n1"].process.pid)
         with_other_port = {"node.port": PORT_POOL.take(), "cluster.members": "[]"}
         node = cluster["n1"]
@@ -36,7 +49,7 @@ class StartTest(ProcessTest):
         self.check_serves(cluster)
 
     def test_a_second_process_on_a_port_is_turned_away(self):
-        cluster = self.one_node()
+        cluster = self.share(self.one_node)
         node = cluster["n1"]
         other = {"node.data-directory": cluster.home / "other"}
         self.refused_to_start(node, node.address, "in use", "node.port", **other)
@@ -131,6 +144,7 @@ class StartTest(ProcessTest):
         self.check_serves(cluster)
 
     def test_a_missing_file_of_the_store_is_missed(self):
+        stopped = {stop: self.stopped_node(stop) for stop in ("kill", "terminate")}
         for name in [
             "WiredTiger.turtle",
             "WiredTiger.wt",
@@ -140,12 +154,11 @@ class StartTest(ProcessTest):
             "MARKERS",
             "LAYOUT",
         ]:
-            for stop in ("kill", "terminate"):
+            for stop, (node, reset) in stopped.items():
                 with self.subTest(name=name, after=stop):
-                    cluster = self.one_node()
-                    getattr(cluster["n1"], stop)()
-                    (cluster["n1"].data / name).unlink()
-                    error = self.refused_to_start(cluster["n1"], name)
+                    reset()
+                    (node.data / name).unlink()
+                    error = self.refused_to_start(node, name)
                     # WiredTiger's own recovery is the first to miss a commit log.
                     self.assertRegex(error, f"{name}( is missing|: .*No such file)")
 
