@@ -4,7 +4,7 @@ import unittest
 
 from tests.harness.cluster import START_SECONDS, ProcessTest, wait_until
 from tests.harness.large_cluster import LargeCluster
-from tests.harness.resources import usage_of
+from tests.harness.resources import memory_mb, usage_of
 
 ABSENT = 999
 
@@ -25,9 +25,9 @@ class AbsentMembersTest(ProcessTest):
             lambda: "is suspect" in node.log_text(), START_SECONDS, "the node suspects a member"
         )
         self.assertEqual(len(cluster.members(node)["members"]), ABSENT + 1)
-        usage = usage_of(node)
-        self.assertLessEqual(usage.threads, 40)
-        self.assertLessEqual(usage.rss_mb, 90)
+        self.assertLessEqual(usage_of(node).threads, 40)
+        # Without the pages of the program, whose number depends on the page cache.
+        self.assertLessEqual(memory_mb(node, "RssAnon"), 75)
         # Each member has been dialled several times by now, but is logged once.
         self.assertEqual(node.log_text().count("cannot reach x"), ABSENT)
 

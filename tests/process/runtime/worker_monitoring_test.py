@@ -44,8 +44,8 @@ class WorkerMonitoringTest(HttpTest):
         def has_hot_keys() -> bool:
             plan = json.loads(cls.cluster.covey("autoscale", "plan", "--json").out)
             cls.hot_keys = plan["hot_keys"]
-            shares = [x["share"] * (PUTS + GETS) / READS for x in cls.hot_keys]
-            return [round(x) for x in shares] == [3, 2, 1]
+            shares = {x["key"]: round(x["share"] * (PUTS + GETS) / READS) for x in cls.hot_keys}
+            return shares == {"hot-0": 1, "hot-1": 2, "hot-2": 3}
 
         wait_until(has_hot_keys, PATIENCE, "the node has summed the samples")
 
