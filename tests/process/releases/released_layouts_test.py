@@ -63,18 +63,31 @@ class ReleasedLayoutsTest(ProcessTest):
         self.assertRegex(outcome.err, "is unchanged: it needs .* MB of free disk space")
         self.assertEqual(store.node.file_digests(), before)
 
-    def test_a_store_with_a_damaged_block_is_neither_rewritten_nor_moved_aside(self) -> None:
+    def check_damage_loses_nothing(self, file: str, exit_code: int, message: str) -> Store:
+        """Damages one value, and repairs it again after the node has failed to start twice."""
         store = self.unpack("rows-in-btree")
-        rows, layout = store.node.data / "rows.wt", store.node.data / "LAYOUT"
-        intact, before = rows.read_bytes(), layout.read_text()
+        path, layout = store.node.data / file, store.node.data / "LAYOUT"
+        intact, before = path.read_bytes(), layout.read_text()
         value = released_layouts.first_value(1234).encode()
         self.assertIn(value, intact)
-        rows.write_bytes(intact.replace(value, value[::-1]))
+        path.write_bytes(intact.replace(value, value[::-1]))
+        self.assertEqual(store.node.start_refused().code, exit_code)
         outcome = store.node.start_refused()
         self.assertEqual(outcome.code, 1, outcome)
-        self.assertRegex(outcome.err, "is unchanged: .*run coveyd 0.6.0 on this directory")
+        self.assertRegex(outcome.err, message)
         self.assertEqual(layout.read_text(), before)
-        rows.write_bytes(rows.read_bytes().replace(value[::-1], value))
+        path.write_bytes(path.read_bytes().replace(value[::-1], value))
+        return store
+
+    def test_a_damaged_block_of_a_run_stops_the_rewrite(self) -> None:
+        advice = "is unchanged: .*run coveyd 0.6.0 on this directory"
+        store = self.check_damage_loses_nothing("run.0.1.wt", 1, advice)
+        store.start()
+        self.check_contents(store)
+
+    def test_a_single_node_keeps_a_store_with_a_damaged_btree(self) -> None:
+        store = self.check_damage_loses_nothing("rows.wt", 70, "found damage.*keep the directory")
+        (store.node.data / "DAMAGED").unlink()
         store.start()
         self.check_contents(store)
 
