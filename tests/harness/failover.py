@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from tests.harness import injectors
 from tests.harness.apps import App
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.links import Links
@@ -77,26 +78,14 @@ class FailoverCluster(DatabaseCluster):
         super().__init__(**keyspace)
         self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
         for node in self:
-            self.links.listen(node.name, True)
-            node.environment = self.links.environment(node.name, self.links.flows)
+            self.links.attach(node, self.links.flows)
 
-    def fault(self, kind: str, node: Any) -> tuple[Action, Action]:
-        """How to cause a fault, and how to repair it."""
-        pairs = [pair for pair in self.links.flows if node.name in pair]
-
-        def end(how: Action) -> None:
-            how()
-            self.links.listen(node.name, False)
-
-        def start() -> None:
-            self.links.listen(node.name, True)
-            node.start()
-
+    def fault(self, kind: str, node: Any) -> injectors.Fault:
         return {
-            "kill": (lambda: end(node.kill), start),
-            "stop": (lambda: end(node.terminate), start),
-            "pause": (node.freeze, node.thaw),
-            "cut": (lambda: self.links.cut(*pairs), lambda: self.links.heal(*pairs)),
+            "kill": injectors.kill(node),
+            "stop": injectors.restart(node),
+            "pause": injectors.pause(node),
+            "cut": injectors.cut(self.links, [x for x in self.links.flows if node.name in x]),
         }[kind]
 
     @contextlib.contextmanager

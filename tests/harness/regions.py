@@ -49,8 +49,7 @@ class RegionCluster(ClusterOfAnyVersion):
         self.far_pairs = [(x, y) for x, y in pairs if self.centres[x] != self.centres[y]]
         self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
         for node in self:
-            self.links.listen(node.name, True)
-            node.environment = self.links.environment(node.name, self.far_pairs)
+            self.links.attach(node, self.far_pairs)
             if "dynamodb" in keyspaces:
                 node.knobs["dynamodb.port"] = PORT_POOL.take()
         self.keyspaces = list(keyspaces)
@@ -117,11 +116,9 @@ class RegionCluster(ClusterOfAnyVersion):
     def kill(self, *nodes: Any) -> None:
         for node in nodes:
             node.kill()
-            self.links.listen(node.name, False)
 
     def restart(self, *nodes: Any) -> None:
         for node in nodes:
-            self.links.listen(node.name, True)
             node.start()
         self.wait_until_whole()
 

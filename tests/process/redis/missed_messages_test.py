@@ -114,7 +114,6 @@ class MissedMessagesTest(ProcessTest):
         def restart(publisher: Connection) -> None:
             self.publish(publisher, b"during")
             self.cluster["n1"].terminate()
-            self.cluster.links.listen("n1", False)
             self.cluster.restart(self.cluster["n1"])
 
         self.expect_delivery(restart)

@@ -243,8 +243,7 @@ class FailoverTest(TransactionCase):
         settings = {"redis.close-when-cut-off": "false", "limits.default-timeout-ms": 30_000}
         self.ports = with_redis(self.cluster, **settings)
         for node in self.cluster:
-            self.links.listen(node.name, True)
-            node.environment = self.links.environment(node.name, self.links.flows)
+            self.links.attach(node, self.links.flows)
         self.cluster.start()
 
     def healthy_leader(self) -> Any:
@@ -254,7 +253,6 @@ class FailoverTest(TransactionCase):
     def kill(self, name: str) -> None:
         """Its peers can then tell that it has exited, and need not disconnect subscribers."""
         self.cluster[name].kill()
-        self.links.listen(name, False)
 
     def lose_a_response(self, pipeline: Pipeline) -> tuple[list[Any], list[bytes]]:
         """Kills the leader once it has committed a batch whose response cannot arrive.
@@ -291,7 +289,6 @@ class FailoverTest(TransactionCase):
             if not any(re.match(OUTAGE, str(x)) for x in replies):
                 break
             killed = next(x for x in self.cluster if not x.process)
-            self.links.listen(killed.name, True)
             killed.start()
             self.cluster.wait_until_whole()
         self.assertEqual(replies, pipeline.replies)
