@@ -362,7 +362,7 @@ CAF_TEST(tables have the sizes of the median replica and the rates of all) {
   CAF_CHECK(table.name == "Orders" && table.items == 2 && table.bytes == 30);
   auto rate = total.table_rates[1];
   CAF_CHECK(rate.rate == 21 && rate.is_throttled
-            && rate.member_millirate == 50'000);
+            && rate.member_millirate == 33'333);
   held_total held;
   held.update(total.data, 0);
   CAF_CHECK_EQUAL(held.update({9, 900}, 1000).tables.size(), 1U);
