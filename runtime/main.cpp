@@ -282,6 +282,8 @@ int run(covey::runtime::node_config config, char** arguments) {
   failure error;
   auto next = covey::runtime::settle(config, wait_for, error);
   if (next == next_step::serve)
+    next = covey::runtime::migrate_version(config, error);
+  if (next == next_step::serve)
     next = repair.before_start(error);
   else if (next == next_step::fail)
     next = repair.after_failed_start(error);

@@ -53,11 +53,12 @@ bool store_admission(const node_config& config, storage::member_mark& mark,
   return true;
 }
 
-first_start ask_listed_members(const node_config& config) {
+std::vector<wire::StatusReply> ask_other_members(const node_config& config) {
   std::vector<node_address> others;
   add(others, config.epoch, config);
-  return judge_first_start(inquiry{config}.status(others), config.epoch.cluster,
-                           config.epoch.members[config.self]);
+  if (others.empty())
+    return {};
+  return inquiry{config}.status(others);
 }
 
 applicant::applicant(const node_config& config,

@@ -18,8 +18,9 @@ bool store_admission(const node_config& config, storage::member_mark& mark,
                      const core::epoch& epoch, uint64_t seed_hash,
                      storage::failure& error);
 
-/// Asks the other listed members before the first start of this one.
-first_start ask_listed_members(const node_config& config);
+/// The status of each other member of `config.epoch`. If there is one, the
+/// process must start again before it becomes a node (see `inquiry`).
+std::vector<wire::StatusReply> ask_other_members(const node_config& config);
 
 /// Asks on behalf of `mark.id`.
 class applicant {

@@ -117,8 +117,10 @@ next_step begin(const node_config& config, const interruptible_wait& wait,
   const auto& directory = config.node.data_directory;
   storage::member_mark mark;
   auto asks = !listed(config) || config.epoch.members.size() > 1;
-  auto start
-    = listed(config) && asks ? ask_listed_members(config) : first_start{};
+  first_start start;
+  if (listed(config))
+    start = judge_first_start(ask_other_members(config), config.epoch.cluster,
+                              config.epoch.members[config.self]);
   if (!start.refusal.empty()) {
     error = start.refusal;
     return next_step::fail;

@@ -1,6 +1,9 @@
 #include "covey/runtime/startup/stored_version.hpp"
 
 #include "covey/core/cluster/ring/releases.hpp"
+#include "covey/messages/status/upgrade_state.hpp"
+#include "covey/runtime/startup/applicant.hpp"
+#include "covey/runtime/startup/listening.hpp"
 #include "covey/runtime/startup/store_check.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
@@ -98,29 +101,51 @@ storage::failure store_version(const node_config& config, uint64_t seed_hash,
   return {};
 }
 
-storage::failure migrate_version(const node_config& config) {
+/// Opening the store reports another member's data, and MEMBER must not get the
+/// wrong ID before that.
+bool is_of_other_member(const node_config& config, storage::failure& error) {
+  auto marks = storage::marker_file::open(config.node.data_directory, error);
+  return marks && marks->read()
+         && core::uuid{marks->read()->id_high, marks->read()->id_low}
+              != config.epoch.members[config.self].id;
+}
+
+/// What would stop the start later, when the old release could no longer run.
+storage::failure check_store_can_open(const node_config& config) {
   const auto& directory = config.node.data_directory;
-  storage::failure error;
-  // Opening the store reports this, and MEMBER must not get the wrong ID.
-  auto marks = storage::marker_file::open(directory, error);
-  if (marks && marks->read()
-      && core::uuid{marks->read()->id_high, marks->read()->id_low}
-           != config.epoch.members[config.self].id)
-    return {};
-  // The old release can still start if the rewrite has no room.
-  if (error.empty() && storage::may_need_rewrite(directory)) {
-    auto wanted = engine_options_of(config);
-    if (wanted.shards == 0)
-      wanted.shards = storage::stored_shards(directory).value_or(1);
-    error = storage::check_room_to_rewrite(wanted);
-  }
-  if (error.empty())
-    error = write_version(
-      config, config.seed_hash.value_or(core::epoch_hash(config.epoch)),
-      core::oldest_cluster_version);
-  if (error.empty())
-    spdlog::info("node: --migrate has raised the cluster version to 0.6.0");
+  auto options = engine_options_of(config);
+  auto wanted_shards = options.shards;
+  options.shards = storage::stored_shards(directory).value_or(1);
+  auto error
+    = storage::check_fixed_settings(options, storage::stored_format(directory));
+  auto changes_shards = wanted_shards != 0 && wanted_shards != options.shards;
+  if (changes_shards)
+    options.shards = wanted_shards;
+  if (error.empty() && (changes_shards || storage::may_need_rewrite(directory)))
+    error = storage::check_room_to_rewrite(options);
   return error;
+}
+
+storage::failure
+check_old_members_stopped(const node_config& config,
+                          const std::vector<wire::StatusReply>& replies) {
+  for (const auto& status : replies)
+    if (status.cluster() == config.epoch.cluster && is_too_old(status))
+      return "--migrate needs all nodes to be stopped, but " + status.node()
+             + " still runs with a cluster version below 0.6.0; data directory "
+             + config.node.data_directory
+             + " is unchanged: " + std::string{core::too_old_advice};
+  return {};
+}
+
+std::unique_ptr<storage::directory_lock> lock_of(const std::string& directory,
+                                                 storage::failure& error) {
+  auto lock = storage::create_directory(directory, error)
+                ? storage::directory_lock::acquire(directory, error)
+                : nullptr;
+  if (!lock)
+    error.text = "data directory " + directory + ": " + error.text;
+  return lock;
 }
 
 } // namespace
@@ -134,16 +159,39 @@ storage::failure check_version(const node_config& config) {
   return is_refused ? too_old(directory) : storage::failure{};
 }
 
+next_step migrate_version(const node_config& config, storage::failure& error) {
+  if (!config.migrate)
+    return next_step::serve;
+  const auto& directory = config.node.data_directory;
+  auto lock = lock_of(directory, error);
+  auto stored = lock ? version_in(storage::read_member(directory, error)) : 0;
+  if (!error.empty())
+    return next_step::fail;
+  if (age_of(directory, stored) != directory_age::is_too_old
+      || is_of_other_member(config, error))
+    return next_step::serve;
+  if (error.empty())
+    error = check_store_can_open(config);
+  if (!error.empty() || !can_open_ports(config, error))
+    return next_step::fail;
+  auto replies = ask_other_members(config);
+  error = check_old_members_stopped(config, replies);
+  if (error.empty())
+    error = write_version(
+      config, config.seed_hash.value_or(core::epoch_hash(config.epoch)),
+      core::oldest_cluster_version);
+  if (!error.empty())
+    return next_step::fail;
+  spdlog::info("node: --migrate has raised the cluster version to 0.6.0");
+  return replies.empty() ? next_step::serve : next_step::restart;
+}
+
 std::optional<stored_version> load_version(const node_config& config,
                                            storage::failure& error) {
   const auto& directory = config.node.data_directory;
-  auto lock = storage::create_directory(directory, error)
-                ? storage::directory_lock::acquire(directory, error)
-                : nullptr;
-  if (!lock) {
-    error.text = "data directory " + directory + ": " + error.text;
+  auto lock = lock_of(directory, error);
+  if (!lock)
     return std::nullopt;
-  }
   stored_version result{version_in(storage::read_member(directory, error))};
   if (!error.empty())
     return std::nullopt;
@@ -153,7 +201,8 @@ std::optional<stored_version> load_version(const node_config& config,
     storage::replace_file(new_marker_in(directory), starting_mark, error);
   } else if (age == directory_age::is_too_old) {
     result.current = core::oldest_cluster_version;
-    error = config.migrate ? migrate_version(config) : too_old(directory);
+    if (!config.migrate)
+      error = too_old(directory);
   }
   return error.empty() ? std::optional{result} : std::nullopt;
 }

@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/runtime/config/config.hpp"
+#include "covey/runtime/startup/settling.hpp"
 #include "covey/storage/failure.hpp"
 
 namespace covey::runtime {
@@ -20,10 +21,15 @@ struct stored_version {
 /// unreadable files for the later steps of the start to report.
 storage::failure check_version(const node_config& config);
 
+/// With `config.migrate`, gives such data the version of release 0.6.0. That
+/// cannot be undone, so it fails instead if a member still runs with an older
+/// version, or if the node's settings or free space would not let it start.
+/// Call it after `settle`.
+next_step migrate_version(const node_config& config, storage::failure& error);
+
 /// Call it before the store is opened or rewritten. It fails as `check_version`
-/// does, records the version that `config.migrate` gives old data, and keeps a
-/// new directory new until `note_run`. Returns nothing and sets `error` on
-/// failure.
+/// does, and keeps a new directory new until `note_run`. Returns nothing and
+/// sets `error` on failure.
 std::optional<stored_version> load_version(const node_config& config,
                                            storage::failure& error);
 

@@ -141,6 +141,15 @@ std::optional<uint32_t> stored_shards(const std::string& directory) {
   return std::nullopt;
 }
 
+failure check_fixed_settings(const wiredtiger_options& options,
+                             const store_format& format) {
+  auto path = options.directory + "/" + layout_file;
+  failure error;
+  if (auto text = read_file(path, error))
+    check_layout(options, format, path, *text, error);
+  return error.kind == failure_kind::damage ? failure{} : error;
+}
+
 failure write_layout(const wiredtiger_options& options,
                      const store_format& format) {
   auto text = std::string{format.title} + '\n';

@@ -37,6 +37,12 @@ std::optional<store_state> prepare_store(const wiredtiger_options& options,
                                          const store_format& format,
                                          failure& error);
 
+/// Fails if `prepare_store` would refuse the settings because of LAYOUT.
+/// Changes nothing, and leaves a missing or damaged file for that function to
+/// report.
+failure check_fixed_settings(const wiredtiger_options& options,
+                             const store_format& format);
+
 /// Replaces LAYOUT, durably.
 failure write_layout(const wiredtiger_options& options,
                      const store_format& format);

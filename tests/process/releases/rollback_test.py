@@ -443,6 +443,16 @@ class FoundingTest(VersionCase):
             self.assertRegex(outcome.err, "covey upgrade finish.*--migrate")
             self.assertEqual(node.file_digests(), before, name)
         self.assertEqual([x["name"] for x in self.status()["members"]], ["n1", "n2", "n3"])
+        node = self.cluster["n2"]
+        before = node.file_digests()
+        for flags, words in [
+            ([], "--migrate needs all nodes to be stopped, but n1 still runs"),
+            (["--storage.compression=zlib"], "set storage.compression to none"),
+        ]:
+            outcome = run_program([*node.command(), "--migrate", *flags])
+            self.assertEqual(outcome.code, 1, outcome)
+            self.assertIn(words, outcome.err)
+            self.assertEqual(node.file_digests(), before)
         for name in "n2", "n3":
             self.start(name, self.old)
         self.assertEqual(self.covey(self.old, "--consistency", "ALL", "get", "key"), b"value")
