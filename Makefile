@@ -5,7 +5,6 @@ SHELL := /bin/bash
 # One compiler for each core, and at most one for each 2.5 GB of memory.
 JOBS ?= $(shell awk -v n=$$(nproc) '/^MemTotal/ {m = int($$2 / 2500000); print (m < 1 ? 1 : m < n ? m : n)}' /proc/meminfo)
 SEEDS ?= 200
-SANITIZER_SEEDS ?= 20
 export NINJA_STATUS ?= [%f of %t steps, %e s] $()
 folders := core messages storage actors runtime client tests bench examples
 sources = $(shell find $(folders) -name '*.[ch]pp')
@@ -41,7 +40,7 @@ everything: setup-all configure
 # $(call run_tests,PRESET,LABEL,JOB_SLOTS[,REPORT_SUFFIX]). tests/schedule.cmake explains labels and job slots.
 # With MAKEFLAGS set, the ctest of Debian 13 joins make's job server and runs one test at a time.
 run_tests = MAKEFLAGS= ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
-  --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
+  $(CTEST_FLAGS) --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
 
 # The unit tests compile while the process tests run. Both kinds of tests always run.
 .PHONY: test
@@ -68,41 +67,8 @@ test-quick-units: quick-units
 	@$(call run_tests,release,quick,4,-unit) --label-regex '^unit$$' --progress
 
 .PHONY: test-all
-test-all: setup-all configure ## Run the main process tests, and the unit and port tests under ASan and UBSan
-	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
-	@$(MAKE) --no-print-directory test-both-builds
-
-# The tier that the next targets build and run, and the job slots of its process tests.
-tier := gate
-process_slots := 7
-
-# The sanitized build uses the CPU time that the process tests leave. Both kinds of tests always run.
-.PHONY: test-both-builds
-test-both-builds:
-	@$(MAKE) --no-print-directory -j2 test-processes sanitized-in-background; code=$$?; \
-	  $(MAKE) --no-print-directory test-sanitized && exit $$code
-
-.PHONY: test-processes
-test-processes:
-	@$(call run_tests,release,$(tier),$(process_slots))
-
-# If this build fails, test-sanitized repeats it and shows the errors.
-.PHONY: sanitized-in-background
-sanitized-in-background:
-	@echo "Compiling build/asan at low priority; build/sanitized.log shows the progress."
-	@-nice -n 19 $(MAKE) sanitized-tier >build/sanitized.log 2>&1
-
-# $(call build_sanitized,TARGET...). CI starts this build early, and the lock makes `make test-all` wait for it.
-build_sanitized = mkdir -p build/asan && \
-  flock build/asan sh -c 'cmake --preset asan && cmake --build --preset asan -j $(JOBS) --target $(1)'
-
-.PHONY: sanitized-tier
-sanitized-tier:
-	@$(call build_sanitized,covey_sanitized_$(tier))
-
-.PHONY: test-sanitized
-test-sanitized: sanitized-tier
-	@$(call run_tests,asan,$(tier),7)
+test-all: ## Run all tests that CI always runs: test-gate and test-full (needs root)
+	@$(MAKE) --no-print-directory -j1 test-gate test-full
 
 .PHONY: help
 help: ## List the targets
@@ -173,44 +139,65 @@ tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for 
 	@cmake --build --preset release --target covey_generated
 	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
 
+### Test tiers after make test (docs/internals/developing.md)
+
+.PHONY: test-gate
+test-gate: setup-all test ## Run make test, and process tests of every component
+	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@$(call run_tests,release,gate,7)
+
+.PHONY: test-full
+test-full: ## Run test-artifacts, test-sanitized, test-guarantees and test-rollback (needs root)
+	@$(MAKE) --no-print-directory -j1 test-artifacts test-sanitized test-guarantees test-rollback
+
+.PHONY: test-long
+test-long: ## Run the tests that take hours: from test-slow to test-sweeps below (needs root)
+	@$(MAKE) --no-print-directory -j1 test-slow test-planted-bugs test-soak test-kubernetes test-threads \
+	  test-fuzzers test-sweeps LONG=1
+
+### Parts of test-full
+
+# CI starts this build early, and the lock makes `make test-sanitized` wait for it.
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
-	@$(call build_sanitized,coveyd covey covey_simulate covey_unit_tests)
+	@mkdir -p build/asan && flock build/asan sh -c 'cmake --preset asan && \
+	  cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests'
 
-.PHONY: update-seeds
-update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test-slow
-	@cmake --build --preset release -j $(JOBS) --target covey_simulate
-	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --update
-
-### Longer tests
-
-.PHONY: test-second-tier
-test-second-tier: ## Run the rest of CI's tests: test-guarantees, test-rollback, test, test-extended, test-soak, test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
-	$(MAKE) -j1 test-guarantees test-rollback test test-extended test-soak test-slow test-kubernetes test-threads test-fuzzers
+.PHONY: test-sanitized
+test-sanitized: setup-all sanitized ## Run all unit tests, and samples of the port tests and the simulation, under ASan and UBSan
+	@$(call run_tests,asan,full,7)
 
 .PHONY: test-guarantees
-test-guarantees: setup-all configure ## Test the documented guarantees that test-all does not cover (needs root)
+test-guarantees: setup-all configure ## Test the documented guarantees that test-gate does not cover (needs root)
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs covey_simulate
-	@$(MAKE) --no-print-directory test-both-builds tier=guarantees process_slots=4
-
-.PHONY: test-extended
-test-extended: setup-all configure ## Run the longer process and unit tests of the components that test-all covers
-	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
-	@$(MAKE) --no-print-directory test-both-builds tier=extended
+	@$(call run_tests,release,full,5) --label-exclude '^last_release$$'
 
 .PHONY: test-rollback
 test-rollback: setup-all build ## Upgrade from the last release, roll back, and do a year's chores (needs root)
-	@ctest --test-dir build/release --tests-regex '^process[.](release_from_git_history|rollback|chores)$$' \
-	  --parallel 2 --output-on-failure --no-tests=error
+	@$(call run_tests,release,last_release,4)
+
+### Parts of test-long
 
 .PHONY: test-slow
-test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
+test-slow: setup-all configure ## Run the long fault scenarios and seed sweeps, and check the budgets of counts
 	@cmake --build --preset release -j $(JOBS) --target covey_slow_programs
-	@$(call run_tests,release,slow,7)
+	@$(call run_tests,release,long,7)
+
+.PHONY: test-planted-bugs
+test-planted-bugs: setup-all configure ## Check that the simulation finds each planted bug
+	@cmake --build --preset release -j $(JOBS) --target covey_simulate
+	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --jobs $(JOBS)
 
 .PHONY: test-soak
 test-soak: ## Run make soak with each fault and chore once
 	$(MAKE) soak SECONDS=0 SEED=1
+
+.PHONY: test-threads
+test-threads: setup-all build ## Run nodes with several workers under ThreadSanitizer
+	@JOBS=$(JOBS) scripts/build-caf-tsan.sh
+	@cmake --preset tsan
+	@cmake --build --preset tsan -j $(JOBS)
+	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B -m tests.process.runtime.thread_sanitizer
 
 .PHONY: test-fuzzers
 test-fuzzers: setup-all ## Run each fuzzer for 30 seconds
@@ -218,8 +205,8 @@ test-fuzzers: setup-all ## Run each fuzzer for 30 seconds
 	@cmake --build --preset fuzz -j $(JOBS)
 	@ctest --preset fuzz --parallel $(JOBS)
 
-.PHONY: test-long
-test-long: everything ## Run the soak tests and seed sweeps that are too slow for CI (needs root)
+.PHONY: test-sweeps
+test-sweeps: everything sanitized ## Run thousands of seeds, the fault injection below, and the long variants of tests (needs root)
 	build/release/tests/covey_simulate --seeds 1000
 	build/release/tests/covey_simulate --rounds --seeds 250
 	build/release/tests/covey_simulate --linearizable --seeds 500
@@ -229,25 +216,16 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.releases.package_test
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.runtime.memory_limit_test
 	COVEY_BIN=build/release python3 -B -m tests.process.runtime.tls_soak
-	$(MAKE) -j1 test-sanitizers test-threads histories chaos chaos-datacentres
-	$(MAKE) -j1 test-containers LONG=1
+	build/asan/tests/covey_simulate --seeds 20
+	build/asan/tests/covey_simulate --linearizable --seeds 5
+	build/asan/tests/covey_simulate --mergeable --seeds 3
+	$(MAKE) -j1 histories chaos chaos-datacentres
 
-.PHONY: test-sanitizers
-test-sanitizers: setup-all sanitized ## Run more seeds of the simulation under ASan and UBSan [SANITIZER_SEEDS=20]
-	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
-	@build/asan/tests/covey_simulate --linearizable --seeds 5
-	@build/asan/tests/covey_simulate --mergeable --seeds 3
-
-.PHONY: test-threads
-test-threads: setup-all build ## Run nodes with several workers under ThreadSanitizer
-	@JOBS=$(JOBS) scripts/build-caf-tsan.sh
-	@cmake --preset tsan
-	@cmake --build --preset tsan -j $(JOBS)
-	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B -m tests.process.runtime.thread_sanitizer
+### Other systems and applications
 
 .PHONY: test-debian13
 test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 chroot (needs root)
-	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-all test-guarantees test-rollback test-extended test-slow JOBS=$(JOBS)'
+	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test-gate test-sanitized test-guarantees test-rollback test-slow JOBS=$(JOBS)'
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]

@@ -10,7 +10,7 @@ if(NOT COVEY_CLIENT_ONLY)
           DESTINATION ${CMAKE_INSTALL_DATADIR}/covey)
 endif()
 if(TARGET covey_bench)
-  # Built by `make bench` and `make test-all` only.
+  # Built by `make bench` and `make test-gate` only.
   install(TARGETS covey_bench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} OPTIONAL)
 endif()
 

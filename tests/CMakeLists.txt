@@ -1,6 +1,6 @@
 include(schedule.cmake)
-# The programs that `make test` needs, all unit tests, the programs that `make test-all` needs from
-# the release build, and those that `make test-slow` needs.
+# The unit tests that `make test` needs, all unit tests, and the release build's programs for
+# `make test-gate` and for `make test-slow`.
 add_custom_target(covey_quick_unit_tests)
 add_custom_target(covey_unit_tests)
 add_custom_target(covey_gate_programs)
@@ -96,7 +96,6 @@ function(covey_suites group folder)
     if(group MATCHES "^(client|network|runtime)$")
       set_tests_properties(${group}.${name} PROPERTIES ENVIRONMENT ${without_leak_check})
     endif()
-    covey_sanitized_programs(${group}.${name} ${program})
     covey_test_tier(tier ${group}.${name})
     if(tier STREQUAL "quick")
       add_dependencies(covey_quick_unit_tests ${program})
@@ -104,18 +103,13 @@ function(covey_suites group folder)
     # Sanitized builds try only some of the cases, so `make test-slow` repeats these suites in full.
     file(STRINGS ${source} samples REGEX "/random_cases\\.hpp")
     if(samples)
-      set_property(TEST ${group}.${name} APPEND PROPERTY LABELS slow)
+      set_property(TEST ${group}.${name} APPEND PROPERTY LABELS long)
       add_dependencies(covey_slow_programs ${program})
     endif()
   endforeach()
 endfunction()
 
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-
-# Only tests of the tiers `gate` and `extended` use this copy of WiredTiger, which starts faster.
-set(gate_libraries ${CMAKE_CURRENT_BINARY_DIR}/libraries)
-execute_process(COMMAND_ERROR_IS_FATAL ANY
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shorten_calibration.py ${WIREDTIGER} ${gate_libraries})
 
 if(COVEY_FUZZ)
   file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)
@@ -156,7 +150,7 @@ endif()
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS simulation/*.cpp)
 list(FILTER sources EXCLUDE REGEX "(_test|main)\\.cpp$")
 add_library(covey_simulation STATIC ${sources})
-set_target_properties(covey_simulation PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+set_target_properties(covey_simulation PROPERTIES UNITY_BUILD ${COVEY_UNITY} UNITY_BUILD_BATCH_SIZE 32)
 target_link_libraries(covey_simulation PUBLIC covey_runtime covey_actors_planted covey_memory_engine
                       PRIVATE covey_options)
 add_executable(covey_simulate simulation/main.cpp)
@@ -192,28 +186,18 @@ set_tests_properties(simulation.mixed simulation.mechanisms PROPERTIES COST 100 
 
 # CI always runs a few short seeds of the sampled modes with sanitizers.
 if(COVEY_SANITIZE)
-  set(modes ${tier_rows})
-  list(FILTER modes INCLUDE REGEX "^sampled simulation[.]")
-  list(TRANSFORM modes REPLACE "^sampled simulation[.]" "")
+  set(modes ${sampled_tests})
+  list(FILTER modes INCLUDE REGEX "^simulation[.]")
+  list(TRANSFORM modes REPLACE "^simulation[.]" "")
   foreach(mode IN LISTS modes)
     set(flag --${mode})
     # simulation.seeds is the default mode, which has no flag.
     list(REMOVE_ITEM flag --seeds)
-    covey_simulation_test(sanitized.simulation_${mode}
+    covey_simulation_test(sanitized.simulation.${mode}
       ${simulate} ${flag} --seeds 2 --jobs 1 --virtual-seconds 2)
-    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
-    covey_sanitized_programs(sanitized.simulation_${mode} covey_simulate)
+    set_tests_properties(sanitized.simulation.${mode} PROPERTIES LABELS sanitized COST 1)
   endforeach()
 endif()
-
-# The simulation must find each planted bug (docs/internals/design/simulation.md).
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS simulation/planted_bugs.txt)
-file(STRINGS simulation/planted_bugs.txt rows)
-foreach(row IN LISTS rows)
-  string(REGEX MATCH "^[^ ]+" bug "${row}")
-  covey_simulation_test(simulation.finds_${bug}
-    ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/simulation/planted_bugs.py ${simulate} ${bug})
-endforeach()
 
 # Gossip converges without false failure reports, also when messages are lost.
 covey_simulation_test(simulation.gossip
@@ -247,7 +231,7 @@ add_dependencies(covey_unit_tests chaos_test)
 add_dependencies(covey_gate_programs coveyd covey covey_bench covey_hindrance)
 covey_add_programs(covey_gate_programs storage/crash storage/faults process ../examples)
 add_dependencies(covey_slow_programs covey_gate_programs covey_simulate covey_chaos_load)
-# No test runs most of the benchmarks, but they must still compile.
+# Some tests run the programs of the benchmarks, and the others must still compile.
 covey_add_programs(covey_slow_programs ../bench)
 
 # These targets take much longer to optimize than to run.

@@ -1,10 +1,8 @@
 # Labels each test by its tier in tiers.txt, and decides which tests run at the same time.
 #
-# The labels `gate`, `guarantees` and `extended` select the tests of `make test-all`,
-# `make test-guarantees` and `make test-extended`. Each of these tiers has tests in two builds: the
-# unit tests and the tests sanitized.* in the sanitized build, and all others in the release build.
-# The labels `quick` and `slow` select the tests of `make test` and `make test-slow`, which are all in
-# the release build.
+# A test has the label of its tier in the build that runs it. The sanitized build runs all unit tests
+# and the tests sanitized.*, and these have the label `full`. The release build runs the unit tests of
+# the tier `quick`, and all other tests.
 #
 # ctest runs with 7 job slots, sized for 2 cores, and each test occupies some of them:
 #
@@ -14,13 +12,12 @@
 #
 # ctest starts the test with the highest COST that fits. The tests at low priority have the
 # lowest, so they run in the seventh slot and use the CPU time that the others leave.
-# `make test` and the release build's part of `make test-guarantees` have 4 job slots, so they run two
-# ordinary tests at once.
+# `make test` has 4 job slots and `make test-guarantees` has 5, so they run two ordinary tests at once.
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tiers.txt)
 file(STRINGS tiers.txt tier_rows REGEX "^[^#]")
 foreach(row IN LISTS tier_rows)
-  if(NOT row MATCHES "^(quick|gate|sampled|guarantees|rollback|extended|slow) ([^ ]+)( test_[^ ]+)?$")
+  if(NOT row MATCHES "^(quick|gate|full|long) ([^ ]+)( test_[^ ]+)?$")
     message(FATAL_ERROR "tests/tiers.txt has a row that is not TIER TEST [METHOD]: ${row}")
   endif()
   list(APPEND tiers ${CMAKE_MATCH_1})
@@ -40,20 +37,10 @@ function(covey_test_tier result test)
   endforeach()
 endfunction()
 
-# covey_sanitized_<tier> builds the programs that the tier runs with sanitizers.
-set(tiers_of_both_builds gate guarantees extended)
-foreach(tier IN LISTS tiers_of_both_builds)
-  add_custom_target(covey_sanitized_${tier})
-endforeach()
-
-# covey_sanitized_programs(<test> <program>...): the programs that the test runs with sanitizers.
-function(covey_sanitized_programs test)
-  covey_test_tier(tier ${test})
-  string(REPLACE quick gate tier ${tier})
-  if(tier IN_LIST tiers_of_both_builds)
-    add_dependencies(covey_sanitized_${tier} ${ARGN})
-  endif()
-endfunction()
+# The tests that have a short version for the sanitized build.
+set(sampled_tests ${tier_rows})
+list(FILTER sampled_tests INCLUDE REGEX "^full sanitized[.]")
+list(TRANSFORM sampled_tests REPLACE "^full sanitized[.]" "")
 
 # Command prefix for CPU-bound tests that do not depend on real time.
 set(low_priority nice -n 10)
@@ -76,22 +63,12 @@ endfunction()
 function(covey_label_tier test)
   covey_test_tier(tier ${test})
   get_test_property(${test} LABELS labels)
-  if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
-    string(COMPARE NOTEQUAL "${COVEY_SANITIZE}" "" runs_in_this_build)
-  else()
-    string(COMPARE EQUAL "${COVEY_SANITIZE}" "" runs_in_this_build)
-  endif()
-  string(REPLACE quick gate label ${tier})
-  if(runs_in_this_build AND label IN_LIST tiers_of_both_builds)
-    set_property(TEST ${test} APPEND PROPERTY LABELS ${label})
-  endif()
-  if(tier MATCHES "^(gate|extended)$")
-    set_property(TEST ${test} APPEND PROPERTY
-      ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_prepend:${gate_libraries})
-  endif()
-  if(NOT COVEY_SANITIZE AND NOT tier IN_LIST tiers_of_both_builds)
-    string(REPLACE sampled slow label ${tier})
-    set_property(TEST ${test} APPEND PROPERTY LABELS ${label})
+  if(COVEY_SANITIZE)
+    if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
+      set_property(TEST ${test} APPEND PROPERTY LABELS full)
+    endif()
+  elseif(tier STREQUAL "quick" OR NOT "unit" IN_LIST labels)
+    set_property(TEST ${test} APPEND PROPERTY LABELS ${tier})
   endif()
 endfunction()
 

@@ -17,7 +17,6 @@ foreach(name history recorder)
   add_test(NAME chaos.${name} COMMAND chaos_test -s "${suite}" -r 600)
   set_tests_properties(chaos.${name} PROPERTIES
     LABELS "unit;chaos" TIMEOUT 900 FAIL_REGULAR_EXPRESSION "suites: +0")
-  covey_sanitized_programs(chaos.${name} chaos_test)
 endforeach()
 
 find_package(Python3 COMPONENTS Interpreter REQUIRED)

@@ -68,13 +68,11 @@ foreach(file IN LISTS files)
   else()
     covey_process_file(${name} ${python} ${file})
   endif()
-  covey_test_tier(tier process.${name})
-  if(COVEY_SANITIZE AND tier STREQUAL "sampled")
-    covey_process_test(sanitized ${name} ${python} ${file})
-    set_tests_properties(sanitized.${name} PROPERTIES TIMEOUT 900 COST 100)
-    set_property(TEST sanitized.${name} APPEND PROPERTY
+  if(COVEY_SANITIZE AND process.${name} IN_LIST sampled_tests)
+    covey_process_test(sanitized process.${name} ${python} ${file})
+    set_tests_properties(sanitized.process.${name} PROPERTIES TIMEOUT 900 COST 100)
+    set_property(TEST sanitized.process.${name} APPEND PROPERTY
       ENVIRONMENT ${without_leak_check} COVEY_COMMANDS=1000)
-    covey_sanitized_programs(sanitized.${name} coveyd covey)
   endif()
 endforeach()
 set_tests_properties(process.archive_faults process.package process.moves process.dynamodb_copy_faults
@@ -88,6 +86,8 @@ covey_process_test(process chores /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/c
 set_tests_properties(process.chores PROPERTIES DEPENDS process.release_from_git_history TIMEOUT 1500)
 set_tests_properties(process.upgrade process.rollback PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
+set_property(TEST process.release_from_git_history process.chores process.rollback process.upgrade
+  APPEND PROPERTY LABELS last_release)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 # Waiting for a processor counts as utilisation, so a busy machine never retires a node.

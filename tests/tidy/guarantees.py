@@ -5,8 +5,6 @@ from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-# CI runs these tiers even with an empty compiler cache.
-ALWAYS_RUN_TIERS = "quick", "gate", "sampled", "guarantees", "rollback"
 CODE = re.compile(r"`([^`]+)`")
 
 NumberedLines = Iterable[tuple[int, str]]
@@ -30,7 +28,8 @@ def always_run(tests: Iterable[str], rows: list[TierRow]) -> set[str]:
     def tier_of(test: str) -> str:
         return next((x.tier for x in rows if fnmatchcase(test, x.pattern)), "gate")
 
-    return {x for x in tests if tier_of(x) in ALWAYS_RUN_TIERS}
+    samples = {x.pattern for x in rows if x.tier != "long"}
+    return {x for x in tests if tier_of(x) != "long" or f"sanitized.{x}" in samples}
 
 
 def blocks(lines: NumberedLines) -> NumberedLines:

@@ -7,10 +7,10 @@ import guarantees
 TIERS = """# A comment.
 
 quick process.smoke
-sampled simulation.seeds
-slow simulation.*
-guarantees process.moves.join test_a_node_joins
-slow process.moves
+full sanitized.simulation.seeds
+long simulation.*
+full process.moves.join test_a_node_joins
+long process.moves
 """
 EXECUTED = {"core.ring", "process.smoke", "process.moves.join", "simulation.seeds"}
 TESTS = EXECUTED | {"process.moves", "simulation.mixed"}
