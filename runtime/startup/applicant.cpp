@@ -55,7 +55,10 @@ bool store_admission(const node_config& config, storage::member_mark& mark,
 
 std::vector<wire::StatusReply> ask_other_members(const node_config& config) {
   std::vector<node_address> others;
-  add(others, config.epoch, config);
+  // Another node may listen at an address that this one has left.
+  auto epoch = config.epoch;
+  epoch.members.erase(epoch.members.begin() + config.self);
+  add(others, epoch, config);
   if (others.empty())
     return {};
   return inquiry{config}.status(others);

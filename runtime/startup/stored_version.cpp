@@ -5,6 +5,7 @@
 #include "covey/runtime/startup/applicant.hpp"
 #include "covey/runtime/startup/listening.hpp"
 #include "covey/runtime/startup/store_check.hpp"
+#include "covey/runtime/startup/waiting_notice.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
@@ -167,12 +168,17 @@ next_step migrate_version(const node_config& config, storage::failure& error) {
   auto stored = lock ? version_in(storage::read_member(directory, error)) : 0;
   if (!error.empty())
     return next_step::fail;
-  if (age_of(directory, stored) != directory_age::is_too_old
-      || is_of_other_member(config, error))
+  if (age_of(directory, stored) != directory_age::is_too_old)
+    return next_step::serve;
+  // The old release would do the same at its next start.
+  if (storage::has_unfinished_swap(directory))
+    error = storage::finish_swap(directory);
+  if (error.empty() && is_of_other_member(config, error))
     return next_step::serve;
   if (error.empty())
     error = check_store_can_open(config);
-  if (!error.empty() || !can_open_ports(config, error))
+  waiting_notice notice{config};
+  if (!error.empty() || !can_open_ports(config, error) || !notice.open(error))
     return next_step::fail;
   auto replies = ask_other_members(config);
   error = check_old_members_stopped(config, replies);

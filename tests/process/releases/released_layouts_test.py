@@ -91,6 +91,19 @@ class ReleasedLayoutsTest(ProcessTest):
         store.start()
         self.check_contents(store)
 
+    def test_migrate_finishes_a_swap_that_an_old_release_has_begun(self) -> None:
+        store = self.unpack("lsm-tables")
+        data = store.node.data
+        # Without this file, the directory has no cluster version.
+        (data / "MEMBER").unlink()
+        shutil.copytree(data, data / "RESHARD", ignore=shutil.ignore_patterns("LOCK", "UPKEEP"))
+        (data / "LAYOUT").write_text("covey store swap: removing\n")
+        store.node.start("--migrate")
+        store.cluster.wait_until_whole()
+        store.node.terminate()
+        store.start()
+        self.check_contents(store)
+
     def test_lsm_tables(self) -> None:
         self.check_layout("lsm-tables")
 

@@ -445,12 +445,12 @@ class FoundingTest(VersionCase):
         self.assertEqual([x["name"] for x in self.status()["members"]], ["n1", "n2", "n3"])
         node = self.cluster["n2"]
         before = node.file_digests()
-        for compression, words in [
-            ("none", "--migrate needs all nodes to be stopped, but n1 still runs"),
-            ("zlib", "set storage.compression to none"),
+        for setting, words in [
+            ("--log.level=info", "--migrate needs all nodes to be stopped, but n1 still runs"),
+            ("--storage.compression=zlib", "set storage.compression to none"),
+            (f"--http.port={self.cluster['n1'].port}", "http.port"),
         ]:
-            flags = "--migrate", f"--storage.compression={compression}"
-            outcome = run_program([*node.command(), *flags])
+            outcome = run_program([*node.command(), "--migrate", setting])
             self.assertEqual(outcome.code, 1, outcome)
             self.assertIn(words, outcome.err)
             self.assertEqual(node.file_digests(), before)
