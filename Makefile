@@ -40,7 +40,7 @@ everything: setup-all configure
 # $(call run_tests,PRESET,LABEL,JOB_SLOTS[,REPORT_SUFFIX]). tests/schedule.cmake explains labels and job slots.
 # With MAKEFLAGS set, the ctest of Debian 13 joins make's job server and runs one test at a time.
 run_tests = MAKEFLAGS= ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel $(3) --output-on-failure \
-  $(CTEST_FLAGS) --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
+  --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2)$(4).xml"
 
 # The unit tests compile while the process tests run. Both kinds of tests always run.
 .PHONY: test
@@ -67,7 +67,7 @@ test-quick-units: quick-units
 	@$(call run_tests,release,quick,4,-unit) --label-regex '^unit$$' --progress
 
 .PHONY: test-all
-test-all: ## Run all tests that CI always runs: test-gate and test-full (needs root)
+test-all: ## Run test-gate and test-full, as CI does (needs root)
 	@$(MAKE) --no-print-directory -j1 test-gate test-full
 
 .PHONY: help

@@ -25,7 +25,7 @@ function(covey_test_unity target)
     UNITY_BUILD_CODE_AFTER_INCLUDE "#undef CAF_SUITE")
   # Every batch instantiates the same templates, so full builds use large ones.
   # In the client's suites that can make the name `client` ambiguous, so they have large batches only
-  # in the sanitized build, which the gate compiles.
+  # in the sanitized build, which CI compiles.
   if(COVEY_SANITIZE OR (CMAKE_BUILD_TYPE STREQUAL Release AND NOT target STREQUAL client_test))
     set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
   endif()

@@ -31,7 +31,7 @@ def search(simulator: str, bug: str, first: str, count: str) -> str | None:
     """A seed in the range that finds the bug."""
     command = [simulator, "--bug", bug, "--from", first, "--seeds", count]
     command += ["--until-found", "--expect", "1"]
-    run = subprocess.run(command, stdout=subprocess.PIPE, text=True, errors="replace")
+    run = subprocess.run(command, stdout=subprocess.PIPE, text=True, errors="replace", timeout=1200)
     found = re.search(r"^failing seeds: (\d+)", run.stdout, re.MULTILINE)
     return found[1] if found and run.returncode == 0 else None
 

@@ -5,7 +5,7 @@
 - Repository paths, settings, statistics and tests in backticks exist.
 - Every page is reachable from README.md through index pages (README.md files).
 - Pages that sources and configurations mention exist.
-- Every guarantee cites a test that CI always runs (guarantees.py).
+- Every guarantee cites a test of `make test-all` (guarantees.py).
 
 It also keeps commits other than releases out of how-to pages.
 """
@@ -204,7 +204,7 @@ def guarantee_problems() -> Iterator[str]:
     page = "docs/reference/guarantees.md"
     tests = guarantees.always_run(test_names(), tier_rows())
     for number in guarantees.untested_lines(prose(ROOT / page), set(test_names()), tests):
-        yield f"{page}:{number}: cite a test that CI always runs; see tests/tiers.txt"
+        yield f"{page}:{number}: cite a test of `make test-all`; see tests/tiers.txt"
 
 
 def main() -> int:
