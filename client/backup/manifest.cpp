@@ -52,6 +52,8 @@ void for_each_point_field(Point& x, F f) {
   f("doubted_after", x.doubted_after);
   f("doubted_before", x.doubted_before);
   f("manual", x.is_manual);
+  f("began_ms", x.began_ms);
+  f("lasting_keys", x.lasting_keys);
   f("location_id", x.location_id);
   f("secondary", x.is_secondary);
 }
@@ -203,7 +205,8 @@ void check_integrity(const nlohmann::json& manifest) {
   auto rest = manifest;
   for (const auto* name :
        {"format", "id", "base", "cluster", "only", "keyspaces", "description",
-        "secrets", "time_ms", "point", "cluster_id"})
+        "secrets", "retired", "retired_secrets", "access_control", "time_ms",
+        "point", "cluster_id"})
     rest.erase(name);
   if (!rest.empty())
     throw std::invalid_argument{"unknown field "
@@ -252,10 +255,15 @@ std::string to_json(const backup_manifest& x) {
   else if (x.point.cluster_id != 0)
     result["cluster_id"] = x.point.cluster_id;
   result["keyspaces"] = std::move(keyspaces);
-  if (!x.description.text.empty())
-    result["description"] = x.description.text;
-  if (!x.description.secrets.empty())
-    result["secrets"] = x.description.secrets;
+  const auto& saved = x.description;
+  for (const auto& [name, text] : {std::pair{"description", &saved.text},
+                                   {"secrets", &saved.secrets},
+                                   {"retired", &saved.retired},
+                                   {"retired_secrets", &saved.retired_secrets}})
+    if (!text->empty())
+      result[name] = *text;
+  if (saved.is_protected)
+    result["access_control"] = true;
   auto checksum = checksum_of(nlohmann::json::parse(json_text(result)));
   result["checksum"] = checksum;
   // A keyspace has thousands of points a day.
@@ -277,7 +285,10 @@ backup_manifest parse_manifest(const std::string& text,
       result.base = x.value("base", "");
       result.cluster = x.at("cluster").get<std::string>();
       result.only = x.value("only", "");
-      result.description = {x.value("description", ""), x.value("secrets", "")};
+      result.description
+        = {x.value("description", ""), x.value("secrets", ""),
+           x.value("retired", ""), x.value("retired_secrets", ""),
+           x.value("access_control", false)};
       result.time_ms = x.value("time_ms", uint64_t{0});
       result.is_checked = format >= checked_manifest_format;
       result.point.cluster_id = x.value("cluster_id", uint64_t{0});

@@ -35,12 +35,19 @@ struct backup_keyspace {
   uint64_t bytes() const;
 };
 
-/// Empty in a backup of one keyspace, and in those of releases before 0.5.
 struct saved_description {
-  /// As `covey describe` prints it.
+  /// As `covey describe` prints it. Empty in a backup of one keyspace, and in
+  /// those of releases before 0.5.
   std::string text;
   /// The encrypted users in base64, or empty.
   std::string secrets;
+  /// The retired secrets and revoked certificates in base64, as
+  /// `core::disclosed_retired` gives them. Empty if there are none.
+  std::string retired{};
+  /// The same with whole password hashes, encrypted like `secrets`, or empty.
+  std::string retired_secrets{};
+  /// Access control was on. Releases before 0.7 say that only in `text`.
+  bool is_protected = false;
 };
 
 /// The position of a continuous backup's manifest in its series.
@@ -83,6 +90,10 @@ struct backup_point {
   uint64_t doubted_before = 0;
   /// `covey backup` has taken it, and not the archiver.
   bool is_manual = false;
+  /// Of a leaderless keyspace: when its scan began, and how many of its keys
+  /// never expire.
+  uint64_t began_ms = 0;
+  uint64_t lasting_keys = 0;
   // Only in the series of the description.
   /// Random, and since format 5.
   uint64_t location_id = 0;
