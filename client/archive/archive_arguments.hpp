@@ -76,8 +76,10 @@ struct restore_arguments : common_arguments {
   /// The replication of created keyspaces. Empty keeps the saved replication.
   std::string replication;
   size_t in_flight = default_in_flight;
-  /// --continue: accept a keyspace that has keys, and add the missing ones.
+  /// --continue: resume an interrupted restore.
   bool go_on = false;
+  /// Accept a keyspace that is in use, and add the keys that it lacks.
+  bool adds_missing_keys = false;
 
   /// Decrypts the users' secrets. Without a key, the secrets are left out.
   std::string secrets_key;

@@ -140,8 +140,8 @@ void add_restore_modes(CLI::App& cmd, restore_arguments& out) {
   table->check([](const std::string& x) {
     return x.empty() ? "the name is empty" : "";
   });
-  for (const auto* other :
-       {"--skip-damaged", "--secrets-key-file", "--with-description"})
+  for (const auto* other : {"--skip-damaged", "--secrets-key-file",
+                            "--with-description", "--missing-keys"})
     table->excludes(other);
   auto* follow
     = cmd.add_flag("--follow", out.follows,
@@ -151,11 +151,11 @@ void add_restore_modes(CLI::App& cmd, restore_arguments& out) {
                    "Apply the newest point to a standby, and admit clients");
   for (auto* mode :
        {follow->excludes("--skip-damaged"), promote->excludes(follow)})
-    for (const auto* other :
-         {"--at", "--as", "--table", "--continue", "--accept-earlier"})
+    for (const auto* other : {"--at", "--as", "--table", "--continue",
+                              "--missing-keys", "--accept-earlier"})
       mode->excludes(other)->option_text(" ");
-  for (const auto* flag : {"--continue", "--skip-damaged", "--with-description",
-                           "--accept-earlier"})
+  for (const auto* flag : {"--continue", "--missing-keys", "--skip-damaged",
+                           "--with-description", "--accept-earlier"})
     cmd.get_option(flag)->option_text(" ");
 }
 
@@ -191,19 +191,22 @@ void add_restore(CLI::App& app, restore_arguments& out) {
                 "Maximum number of keys to restore concurrently")
     ->check(CLI::Range(1u, 10'000u))
     ->option_text("1..10000 (default 512)");
-  cmd.add_flag("--continue", out.go_on,
-               "Allow non-empty keyspaces and restore only missing keys");
+  cmd.add_flag("--continue", out.go_on, "Resume an interrupted restore");
+  cmd
+    .add_flag(
+      "--missing-keys", out.adds_missing_keys,
+      "Add the keys that a keyspace in use lacks, even if they were deleted")
+    ->excludes("--continue");
   cmd.add_flag("--skip-damaged", out.choice.skips_damage,
                "Skip damaged parts of the backup");
   add_secrets_key(cmd, out.secrets_key);
   cmd
     .add_flag("--data-only", out.choice.is_data_only,
-              "Do not restore quotas, ports, caches or users")
+              "Restore no quotas, ports, caches, users or access control")
     ->excludes("--secrets-key-file");
   cmd
-    .add_flag(
-      "--with-description", out.with_description,
-      "Restore them also with --continue, into a cluster that is in use")
+    .add_flag("--with-description", out.with_description,
+              "Let the saved rights, secrets and ports replace this cluster's")
     ->excludes("--data-only");
   add_restore_modes(cmd, out);
 }
