@@ -19,7 +19,8 @@ struct erasure_progress {
   /// Why the running erasure cannot continue, or why the last one has left
   /// deleted data in the files. Empty if there is no such reason.
   std::string obstacle;
-  /// The earlier copies of the data directory that the last erasure has kept.
+  /// The earlier copies of the data directory that were moved aside. No erasure
+  /// touches them.
   std::vector<std::string> set_aside;
 };
 
@@ -34,9 +35,6 @@ public:
   /// some have not, and the next periodic erasure is not postponed.
   virtual void begin(bool is_prepared, uint64_t preparation_s) = 0;
   virtual erasure_progress progress() const = 0;
-  /// Whether an erasure may end by removing old copies of the data directory.
-  /// Initially false.
-  virtual void allow_removal_of_copies(bool is_allowed) = 0;
 };
 
 } // namespace covey::storage

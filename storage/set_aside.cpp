@@ -5,7 +5,6 @@
 #include "covey/storage/member_file.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <vector>
@@ -53,20 +52,12 @@ fs::path plain_path(const std::string& directory) {
 }
 
 void add_copies(const fs::path& directory, const std::string& start,
-                std::vector<set_aside_copy>& out) {
+                std::vector<std::string>& out) {
   std::error_code code;
   for (fs::directory_iterator i{directory, code}, end; i != end;
-       i.increment(code)) {
-    auto name = i->path().filename().string();
-    if (name.rfind(start, 0) != 0)
-      continue;
-    uint64_t number = 0;
-    const auto* last = name.data() + name.size();
-    auto parsed = std::from_chars(name.data() + start.size(), last, number);
-    out.push_back({i->path().string(), std::nullopt});
-    if (parsed.ec == std::errc{} && parsed.ptr == last)
-      out.back().moved_s = number;
-  }
+       i.increment(code))
+    if (i->path().filename().string().rfind(start, 0) == 0)
+      out.push_back(i->path().string());
 }
 
 } // namespace
@@ -79,12 +70,13 @@ bool is_unused(const std::string& directory) {
   return true;
 }
 
-std::vector<set_aside_copy> list_set_aside(const std::string& directory) {
+std::vector<std::string> list_set_aside(const std::string& directory) {
   auto plain = plain_path(directory);
-  std::vector<set_aside_copy> result;
+  std::vector<std::string> result;
   add_copies(plain, std::string{prefix}, result);
   add_copies(plain.has_parent_path() ? plain.parent_path() : ".",
              plain.filename().string() + "." + std::string{prefix}, result);
+  std::sort(result.begin(), result.end());
   return result;
 }
 

@@ -5,7 +5,6 @@
 #include "covey/storage/failure.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,14 +18,10 @@ inline constexpr const char* doubt_file = "DOUBT";
 /// True if `directory` is missing, or nothing of a store was ever in it.
 bool is_unused(const std::string& directory);
 
-struct set_aside_copy {
-  std::string path;
-  /// Seconds since 1970. Nothing if someone has added to the name.
-  std::optional<uint64_t> moved_s;
-};
-
 /// The directories that `set_aside` made of `directory` and that still exist.
-std::vector<set_aside_copy> list_set_aside(const std::string& directory);
+/// Only an operator deletes them, because they may have the only copy of a
+/// write.
+std::vector<std::string> list_set_aside(const std::string& directory);
 
 inline size_t count_set_aside(const std::string& directory) {
   return list_set_aside(directory).size();

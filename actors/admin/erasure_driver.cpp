@@ -12,12 +12,13 @@ void erasure_driver::prepare(const node_context& node, uint64_t now_ms) {
   node.log->info("admin: erasing deleted data from this node's files");
 }
 
-bool erasure_driver::may_remove_copies(const node_context& node) const {
-  // Until the node has been rebuilt, a copy may have data that no replica has.
-  auto view = node.newest_view();
-  return !is_incomplete_ && !node.disk.doubt.is_raised()
-         && !node.disk.catching_up && core::votes(view->at(node.self))
-         && view->epoch().changes.empty() && view->epoch().lost.empty();
+void erasure_driver::read_progress(const node_context& node) {
+  auto known = std::exchange(progress_, engine_->progress()).set_aside;
+  for (const auto& path : progress_.set_aside)
+    if (std::find(known.begin(), known.end(), path) == known.end())
+      node.log->warn("admin: the old data directory {} may hold writes that no "
+                     "other replica has; check your data, and then delete it",
+                     path);
 }
 
 void erasure_driver::erase_if_prepared(const node_context& node,
@@ -35,7 +36,6 @@ void erasure_driver::erase_if_prepared(const node_context& node,
   phase_ = phase::erasing;
   if (engine_ == nullptr)
     return;
-  engine_->allow_removal_of_copies(may_remove_copies(node));
   engine_->begin(!is_incomplete_, (now_ms - began_ms_) / 1000);
 }
 
@@ -45,7 +45,7 @@ void erasure_driver::tick(const node_context& node, uint64_t now_ms) {
     return;
   next_check_ms_ = now_ms + idle_check_ms;
   if (engine_ != nullptr)
-    progress_ = engine_->progress();
+    read_progress(node);
   if (progress_.is_running)
     return;
   if (phase_ == phase::erasing) {

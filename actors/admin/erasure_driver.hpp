@@ -28,7 +28,7 @@ private:
   enum class phase : uint8_t { idle, preparing, erasing };
 
   void prepare(const node_context& node, uint64_t now_ms);
-  bool may_remove_copies(const node_context& node) const;
+  void read_progress(const node_context& node);
   void erase_if_prepared(const node_context& node, uint64_t now_ms);
 
   storage::erasure_control* engine_;

@@ -39,6 +39,8 @@ wire::MemberReport member_report(const node_context& node,
     if (is_reported(x))
       *own.add_statistics() = x;
   *own.mutable_hot_keys() = status.hot_keys();
+  for (const auto& path : status.erasure().set_aside())
+    own.mutable_erasure()->add_set_aside(path);
   for (auto& x : slow.commands) {
     if (auto excess = x.arguments_size() - max_reported_arguments; excess > 0) {
       x.mutable_arguments()->DeleteSubrange(max_reported_arguments, excess);

@@ -75,6 +75,8 @@ void partition_survey::add(const wire::StatusReply& reply) {
   totals.lost_ranges = statistic_named(reply, "engine.lost_ranges");
   totals.has_certificate_mismatch
     = statistic_named(reply, "security.certificate_mismatch") != 0;
+  totals.old_directories
+    = {reply.erasure().set_aside().begin(), reply.erasure().set_aside().end()};
   table_.add(reply);
   for (const auto& x : reply.partitions())
     if (x.has_copy())
@@ -213,6 +215,11 @@ std::vector<std::string> partition_survey::damage_warnings() const {
       result.push_back(name
                        + " is repairing a damaged block; if this lasts, start, "
                          "replace or remove any member that is down");
+  for (const auto& [name, totals] : members_)
+    for (const auto& path : totals.old_directories)
+      result.push_back(name + " keeps its old data directory " + path
+                       + ", which may hold writes that no other replica has; "
+                         "check your data, and then delete it");
   return result;
 }
 

@@ -47,7 +47,8 @@ public:
 
   /// A line for each keyspace that has partitions without a leader.
   std::vector<std::string> leaderless() const;
-  /// The members with damaged ranges of which no replica has a good copy.
+  /// The members with damaged ranges of which no replica has a good copy, and
+  /// those that keep a data directory that they have moved aside.
   std::vector<std::string> damage_warnings() const;
   /// The members whose certificate is not valid for their address.
   std::vector<std::string> certificate_warnings() const;
@@ -66,6 +67,7 @@ private:
     uint64_t damaged_ranges = 0;
     uint64_t lost_ranges = 0;
     bool has_certificate_mismatch = false;
+    std::vector<std::string> old_directories;
   };
 
   /// Whether the voter `name` of a partition with a leader does its part, by

@@ -168,6 +168,17 @@ groups:
             keys, and restore the keyspace from a backup.
           runbook: docs/how-to/recover.md#repair-a-damaged-block
 
+      - alert: CoveyOldDataDirectory
+        expr: covey_old_data_directories > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps a data directory that it has moved aside"
+          action: >-
+            The directory may hold writes that no other replica has, and deleted data. 'covey status' names it. Check your data, and
+            then delete the directory.
+          runbook: docs/how-to/erase.md#old-data-directories
+
       - alert: CoveyScrubOverdue
         expr: covey_engine_scrub_age_seconds > 2 * (covey_engine_scrub_interval_seconds > 0)
         for: 1h
@@ -234,7 +245,7 @@ groups:
           summary: "{{ $labels.instance }}: anti-entropy repair is overdue"
           action: >-
             Run 'covey status --json' and look for a member whose repair.compared_s_ago is high or missing. Start that
-            member. If it is permanently lost, run 'covey remove NAME', because it also blocks purging.
+            member. If it is permanently lost, replace it, because it also blocks purging.
           runbook: docs/how-to/troubleshoot.md#replicas-differ
 
       - alert: CoveyActorsCrash

@@ -63,8 +63,8 @@ struct member_rule {
 constexpr member_rule member_rules[] = {
   {severity::warning, "Down",
    "Check the node's log and restart it. If its disk or machine is "
-   "permanently lost, replace it or run `covey remove NAME`. Keys stay "
-   "available while a majority of their replicas is up.",
+   "permanently lost, replace the node. Keys stay available while a majority "
+   "of their replicas is up.",
    "recover.md",
    [](const member_facts& m) {
      return m.is_down();
@@ -142,6 +142,13 @@ constexpr member_rule member_rules[] = {
    [](const member_facts& m) {
      return m.sickness() == core::sickness::cpu;
    }},
+  {severity::warning, "Keeping an old data directory",
+   "It may hold writes that no other replica has. `covey status` names it. "
+   "Check your data, and then delete the directory.",
+   "recover.md#replace-a-lost-or-damaged-disk",
+   [](const member_facts& m) {
+     return m.own.erasure().set_aside_size() != 0;
+   }},
   {severity::warning, "Clock is wrong",
    "Fix time synchronization on the machine. Deleted and expired records are "
    "not purged until the clocks agree.",
@@ -157,8 +164,8 @@ constexpr member_rule member_rules[] = {
      return m["hints.waiting_s"] > max_hint_age_s;
    }},
   {severity::warning, "Anti-entropy repair is over a day old",
-   "Start the members that are down. Run `covey remove NAME` for one that is "
-   "permanently lost, because it also blocks purging.",
+   "Start the members that are down. Replace one that is permanently lost, "
+   "because it also blocks purging.",
    "troubleshoot.md#replicas-differ",
    [](const member_facts& m) {
      return m["repair.compared_s_ago"] > day_s;

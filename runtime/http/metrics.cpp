@@ -91,6 +91,8 @@ constexpr metric_family derived_metrics[] = {
    "Records that it has set aside since it was created."},
   {"balancing_paused", "gauge", "",
    "1 after `covey balance pause`, otherwise 0."},
+  {"old_data_directories", "gauge", "",
+   "Data directories that this node has moved aside, and that still exist."},
   {"keyspace_leaders", "gauge", "keyspace,data_centre",
    "Partitions of a linearizable keyspace that this node leads, with the "
    "node's data centre."},
@@ -587,6 +589,8 @@ std::string metrics_text(const wire::StatusReply& status,
   add_keyspaces(status, out);
   add_triggers(status, out);
   add_leaders(status, out);
+  out.add(derived_metric("old_data_directories"), {},
+          std::to_string(status.erasure().set_aside_size()));
   add_top_partitions(status, "partition_cost_ratio",
                      &wire::PartitionStatus::cost_us,
                      statistic_units::microseconds, out);

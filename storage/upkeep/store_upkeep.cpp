@@ -5,7 +5,6 @@
 #include "covey/storage/set_aside.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <random>
 #include <thread>
 #include <tuple>
@@ -15,6 +14,7 @@ namespace covey::storage {
 namespace {
 
 constexpr std::chrono::milliseconds erasure_poll_period{50};
+constexpr uint64_t set_aside_poll_period_s = 5;
 
 uint64_t seconds_since(uint64_t then_s) {
   auto now_s = upkeep_now_s();
@@ -46,6 +46,7 @@ void store_upkeep::begin(bool is_prepared, uint64_t preparation_s) {
 erasure_progress store_upkeep::progress() const {
   std::lock_guard<std::mutex> lock{mutex_};
   auto result = progress_;
+  result.set_aside = set_aside_;
   result.is_due
     = !result.is_running
       && core::runs::is_erasure_due(seconds_since(published_.erased_s),
@@ -62,26 +63,11 @@ void store_upkeep::add_statistics(statistics& out) const {
               {"erase_interval_s", context_.options.erase_interval_s}});
 }
 
-std::vector<std::string> store_upkeep::remove_set_aside(uint64_t now_s) const {
-  const auto& directory = context_.options.directory;
-  auto interval_s = context_.options.erase_interval_s;
-  auto may_remove = may_remove_copies_ && interval_s != 0;
-  std::vector<std::string> kept;
-  for (const auto& copy : list_set_aside(directory)) {
-    std::error_code error;
-    auto is_old = may_remove && copy.moved_s && *copy.moved_s < now_s
-                  && now_s - *copy.moved_s >= interval_s;
-    if (is_old)
-      std::filesystem::remove_all(copy.path, error);
-    if (!is_old || error)
-      kept.push_back(copy.path);
-    else
-      context_.connection.log("removed " + copy.path
-                                + ", because it is older than "
-                                  "storage.erase-interval-s",
-                              false);
-  }
-  return kept;
+void store_upkeep::look_for_set_aside(uint64_t now_s) {
+  looked_s_ = now_s;
+  auto found = list_set_aside(context_.options.directory);
+  std::lock_guard<std::mutex> lock{mutex_};
+  set_aside_ = std::move(found);
 }
 
 void store_upkeep::continue_erasure(uint64_t now_s) {
@@ -93,7 +79,7 @@ void store_upkeep::continue_erasure(uint64_t now_s) {
   if (eraser_->step(session_.handle(), thread_.stopping(), next)) {
     eraser_.reset();
     next.is_running = false;
-    next.set_aside = remove_set_aside(now_s);
+    look_for_set_aside(now_s);
   }
   std::lock_guard<std::mutex> lock{mutex_};
   if (!next.is_running && next.obstacle.empty() && erasing_s_)
@@ -121,6 +107,8 @@ bool store_upkeep::step() {
   // The clock may have been set back.
   record_.scrubbed_s = std::min(record_.scrubbed_s, now_s);
   record_.erased_s = std::min(record_.erased_s, now_s);
+  if (now_s / set_aside_poll_period_s != looked_s_ / set_aside_poll_period_s)
+    look_for_set_aside(now_s);
   auto has_read = scrubber_.step(session_.handle(), now_s);
   losses_.step(session_.handle(), thread_.stopping());
   continue_erasure(now_s);

@@ -19,23 +19,18 @@ public:
 
   void begin(bool is_prepared, uint64_t preparation_s) override;
   erasure_progress progress() const override;
-  void allow_removal_of_copies(bool is_allowed) override {
-    may_remove_copies_ = is_allowed;
-  }
   /// Thread-safe.
   void add_statistics(statistics& out) const;
 
 private:
   bool step();
   void continue_erasure(uint64_t now_s);
-  /// Removes the old ones, and returns the others.
-  std::vector<std::string> remove_set_aside(uint64_t now_s) const;
+  void look_for_set_aside(uint64_t now_s);
   void publish_record();
 
   upkeep_context context_;
   /// Spreads the erasures of different nodes.
   uint64_t salt_;
-  std::atomic<bool> may_remove_copies_{false};
 
   // Only for the thread.
   wiredtiger_session session_;
@@ -44,10 +39,12 @@ private:
   scrubber scrubber_{context_, record_};
   loss_review losses_{context_};
   std::optional<eraser> eraser_;
+  uint64_t looked_s_ = 0;
 
   mutable std::mutex mutex_;
   upkeep_record published_;
   erasure_progress progress_;
+  std::vector<std::string> set_aside_;
   /// The next value of `upkeep_record::erased_s`, if the erasure is prepared.
   std::optional<uint64_t> erasing_s_;
 

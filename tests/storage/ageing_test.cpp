@@ -3,7 +3,6 @@
 
 #define CAF_SUITE storage.ageing
 
-#include "covey/storage/set_aside.hpp"
 #include "covey/storage/upkeep/upkeep_record.hpp"
 #include "covey/storage/wiredtiger/connection.hpp"
 #include "covey/tests/storage/file_ids.hpp"
@@ -206,22 +205,6 @@ CAF_TEST(the times of the upkeep survive a restart) {
   CAF_CHECK(!store->erasure()->progress().is_due);
   open();
   CAF_CHECK(!store->erasure()->progress().is_due);
-}
-
-CAF_TEST(only old copies of a rebuilt node are removed) {
-  options.erase_interval_s = 1000;
-  open();
-  auto now = std::to_string(upkeep_now_s());
-  for (const auto& name : {std::string{"5"}, std::string{"5.keep"}, now})
-    std::filesystem::create_directory(options.directory + ".lost-" + name);
-  auto kept_copies = [this] {
-    erase();
-    return store->erasure()->progress().set_aside.size();
-  };
-  CAF_CHECK_EQUAL(kept_copies(), 3U);
-  store->erasure()->allow_removal_of_copies(true);
-  CAF_CHECK_EQUAL(kept_copies(), 2U);
-  CAF_CHECK(!file_exists(options.directory + ".lost-5"));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -314,10 +314,13 @@ tests:
       - {series: 'covey_engine_erase_interval_seconds{instance="unerased"}', values: 100x70}
       - {series: 'covey_engine_erasure_age_seconds{instance="off"}', values: 900x70}
       - {series: 'covey_engine_erase_interval_seconds{instance="off"}', values: 0x70}
+      - {series: 'covey_old_data_directories{instance="rebuilt"}', values: 1x70}
+      - {series: 'covey_old_data_directories{instance="off"}', values: 0x70}
     promql_expr_test:
       - expr: *firing_nodes
         eval_time: 65m
         exp_samples:
           - {labels: '{alertname="CoveyDataDamaged",instance="lost"}', value: 1}
+          - {labels: '{alertname="CoveyOldDataDirectory",instance="rebuilt"}', value: 1}
           - {labels: '{alertname="CoveyScrubOverdue",instance="unscrubbed"}', value: 1}
           - {labels: '{alertname="CoveyErasureOverdue",instance="unerased"}', value: 1}

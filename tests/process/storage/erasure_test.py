@@ -70,11 +70,18 @@ class ErasureTest(RedisCase):
     def test_a_node_erases_by_itself_within_its_interval(self):
         settings = DATABASES | {"storage.erase-interval-s": 8}
         cluster, ports = self.start_redis(1, KEYSPACES, **settings)
+        copy = cluster.home / f"{cluster['n1'].data.name}.lost-5"
+        copy.mkdir()
         self.store_secrets(ports["n1"])
         wait_until(lambda: self.files_with_secret(*cluster), WAIT_SECONDS, "the data is stored")
         self.delete_secrets(cluster, ports["n1"])
         wait_until(lambda: not self.files_with_secret(*cluster), WAIT_SECONDS, "it is erased")
         self.assertEqual(cluster.statistic("n1", "engine.erase_interval_s"), 8)
+        # However old it is, it may have the only copy of a write.
+        self.done(cluster.covey("compact"))
+        self.assertTrue(copy.exists())
+        self.assertIn(f"old data directory {copy}", self.done(cluster.covey("status")).decode())
+        self.assertIn(f"old data directory {copy}", cluster["n1"].log_text())
 
 
 if __name__ == "__main__":
