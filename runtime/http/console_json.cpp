@@ -187,6 +187,7 @@ std::string console_json::write(const survey_ptr& survey, const caller& by) {
   json viewer{
     {"name", by.policy->enforced ? by.who.describe() : ""},
     {"reads_all", by.may.has(core::keyspace_right::read, core::all_keyspaces)},
+    {"anonymous", by.who.name().empty()},
     {"top", top_json(*survey, by)},
     {"hot_keys", hot_keys_json(*survey, by.may)},
     {"slow_commands", slow_commands_json(*survey, by.may)},

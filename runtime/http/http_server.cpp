@@ -144,7 +144,7 @@ private:
     else if (request.target().empty() || request.target().front() != '/')
       send(plain(http::status::bad_request, "the path must start with /"));
     else
-      ask({path_of(request.target()),
+      ask({path_of(request.target()), std::string{request[http::field::host]},
            stream_.socket().remote_endpoint(e).address().to_string(),
            stream_.peer(),
            basic_login_of(request[http::field::authorization])});

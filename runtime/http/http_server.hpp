@@ -23,7 +23,9 @@ struct http_request {
 
   /// Without the query.
   std::string path;
-  /// Without the port.
+  /// The Host header; empty if there is none.
+  std::string host;
+  /// Of the client, without the port.
   std::string address;
   core::transport_identity transport;
   /// From a valid Authorization header (RFC 7617).

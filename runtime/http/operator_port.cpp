@@ -3,7 +3,9 @@
 #include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/ports/availability.hpp"
 #include "covey/messages/client_rules.hpp"
+#include "covey/runtime/config/config_cluster.hpp"
 #include "covey/runtime/http/console_files.hpp"
+#include "covey/runtime/http/host_header.hpp"
 #include "covey/runtime/http/metrics.hpp"
 #include "covey/runtime/http/status_json.hpp"
 #include "covey/runtime/node_clocks.hpp"
@@ -45,6 +47,21 @@ std::optional<http_answer> console_file(const std::string& path) {
   return std::nullopt;
 }
 
+/// Has the role monitor and no grant, and so sees no keys or arguments.
+caller_ptr anonymous_monitor() {
+  core::user user;
+  user.name = "monitor";
+  user.by_certificate = true;
+  user.role = core::cluster_role::monitor;
+  auto policy = std::make_shared<core::access_policy>();
+  policy->enforced = true;
+  policy->users.push_back(user);
+  core::permissions may{
+    *policy,
+    {{core::transport_identity::kind::client_certificate, user.name}, {}}};
+  return std::make_shared<const caller>(caller{{}, {}, policy, may});
+}
+
 } // namespace
 
 std::unique_ptr<operator_port>
@@ -55,6 +72,7 @@ operator_port::open(const node_config& settings, worker_latencies latencies,
   if (!settings.redis.databases.empty())
     result->first_database_ = settings.redis.databases.front();
   const auto& at = settings.http;
+  result->listens_on_loopback_ = is_loopback(at.address);
   http_server_config config;
   if (at.tls) {
     auto security = settings.security;
@@ -196,11 +214,36 @@ void operator_port::answer(const http_request& request,
     return answer_health(request.path, reply);
   auto context = node();
   if (!context)
-    answer_page(request.path, nullptr, reply);
-  else if (request.login && context->cluster.callers.is_enforced())
+    return answer_page(request.path, nullptr, reply);
+  auto policy = context->cluster.callers.policy();
+  core::credentials who{request.transport, {}};
+  if (policy->enforced && request.login)
     log_in(request, reply);
+  else if (policy->enforced || !who.name().empty())
+    answer_user(request.path, who, request.address, reply);
   else
-    answer_user(request.path, {request.transport, {}}, request.address, reply);
+    answer_anonymous(request, policy, reply);
+}
+
+void operator_port::answer_anonymous(const http_request& request,
+                                     const policy_ptr& policy,
+                                     const http_server::reply& reply) {
+  // The client's address proves nothing: a sidecar connects from loopback.
+  switch (listens_on_loopback_ ? kind_of_host(request.host)
+                               : host_kind::forwarded) {
+    case host_kind::loopback:
+      return answer_page(request.path,
+                         std::make_shared<const caller>(caller{
+                           {}, {}, policy, core::permissions::unrestricted()}),
+                         reply);
+    case host_kind::forwarded:
+      return answer_page(request.path, anonymous_monitor(), reply);
+    case host_kind::foreign:
+      return say(reply, 403,
+                 "this port listens on loopback, and refuses other host names; "
+                 "use localhost or 127.0.0.1 in the URL, or in a proxy's Host "
+                 "header");
+  }
 }
 
 void operator_port::answer_health(const std::string& path,
@@ -253,8 +296,7 @@ void operator_port::answer_user(const std::string& path,
                                 const http_server::reply& reply) {
   auto context = node();
   auto policy = context->cluster.callers.policy();
-  auto may = policy->enforced ? core::permissions{*policy, who}
-                              : core::permissions::unrestricted();
+  core::permissions may{*policy, who};
   if (who.login.user.empty() && !who.name().empty())
     record_audit(*context, certificate_login("http", who.transport, address,
                                              policy.get()));

@@ -52,7 +52,10 @@ private:
   /// Why the node cannot serve the keyspace; empty if it can.
   std::string why_not_serving(const std::string& keyspace);
   void log_in(const http_request& request, const http_server::reply& reply);
-  /// Responds if access control is off, or the client has the role monitor.
+  /// For a client without a certificate, while access control is off.
+  void answer_anonymous(const http_request& request, const policy_ptr& policy,
+                        const http_server::reply& reply);
+  /// Responds if the client has the role monitor.
   void answer_user(const std::string& path, const core::credentials& who,
                    const std::string& address, const http_server::reply& reply);
   /// `by` is null until the node serves.
@@ -68,6 +71,7 @@ private:
   /// Why the node does not serve; empty if it does.
   std::string why_not_ready();
 
+  bool listens_on_loopback_ = false;
   worker_latencies latencies_;
   std::shared_ptr<loop_monitor> loop_;
   status_reader status_;

@@ -287,7 +287,12 @@ function show_last_hour(cluster) {
 }
 
 // As `covey top`.
-function show_top(top) {
+function why_keys_are_hidden(viewer, for_users) {
+  return viewer.anonymous ? " Beyond loopback, keys and arguments need a login. The command covey top shows the keys." : for_users;
+}
+
+function show_top(viewer) {
+  const top = viewer.top;
   const order = at("top-order").value;
   const groups = [
     ["users", "User", x => x.user || "(none)", () => []],
@@ -311,7 +316,7 @@ function show_top(top) {
     ], [...top[name]].sort((x, y) => y[order] - x[order] || y.requests - x.requests).slice(0, max_top_rows), `No ${name}.`);
   }
   at("top-note").textContent = `Sums over the last ${top.window_s} s, estimated from samples. Waiting is for other requests, the network and the disks.`
-    + (top.redacted ? " You see only the keys and scripts that you may read." : "");
+    + (top.redacted ? why_keys_are_hidden(viewer, " You see only the keys and scripts that you may read.") : "");
 }
 
 function show_overview({overview: cluster, viewer}) {
@@ -319,7 +324,7 @@ function show_overview({overview: cluster, viewer}) {
   show_findings(cluster);
   show_changes(cluster);
   show_last_hour(cluster);
-  show_top(viewer.top);
+  show_top(viewer);
   show_keyspaces(cluster);
   show_tables(cluster, viewer.top);
   show_triggers(cluster);
@@ -435,7 +440,7 @@ function show_traffic({overview: cluster, viewer}) {
     ["Hot on", x => member_list(x.members)],
   ], viewer.hot_keys, "No hot keys.");
   at("hot-keys-note").textContent = "A key's share is of one node's requests in the last minute, on the node where it is highest."
-    + (viewer.reads_all ? "" : " You see keys and arguments only of the keyspaces that you may read.");
+    + (viewer.reads_all ? "" : why_keys_are_hidden(viewer, " You see keys and arguments only of the keyspaces that you may read."));
   fill("slow-commands", [
     ["When", x => time_ago(cluster, x.date_ms)],
     ["Execution", x => micros(x.duration_us), "number"],

@@ -1,16 +1,25 @@
 """What operators and their programs get from a node by HTTP."""
 
 import contextlib
+import http.client
 import json
 import re
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import unittest
 
 from tests.harness import skips
-from tests.harness.cluster import COMMAND_SECONDS, KEYSPACES, PORT_POOL, Cluster, wait_until
+from tests.harness.cluster import (
+    COMMAND_SECONDS,
+    KEYSPACES,
+    PORT_POOL,
+    Certificates,
+    Cluster,
+    wait_until,
+)
 from tests.harness.http_case import PATIENCE, HttpTest
 from tests.harness.node import Node
 
@@ -175,6 +184,60 @@ class HealthTest(HttpTest):
         self.assertEqual(self.ask(node, "/health/live")[0], 200)
         cluster["n2"].thaw()
         self.assertEqual(node.wait(), 0)
+
+
+class PrivacyTest(HttpTest):
+    """Who sees keys while access control is off."""
+
+    def start(self, certificates: Certificates | None = None, **knobs: str) -> None:
+        self.cluster = Cluster(1, {"default": {"policy": "lww"}}, knobs, certificates)
+        self.own(self.cluster)
+        self.open_ports(self.cluster)
+        self.cluster.start()
+
+    def get(self, path: str, host: str, tls: ssl.SSLContext | None = None) -> tuple[int, bool]:
+        """The status, and whether the response has the key."""
+        address = "127.0.0.1", self.cluster["n1"].knobs["http.port"]
+        connection = http.client.HTTPConnection(*address, timeout=PATIENCE)
+        if tls:
+            connection = http.client.HTTPSConnection(*address, timeout=PATIENCE, context=tls)
+        with contextlib.closing(connection):
+            connection.request("GET", path, headers={"Host": host})
+            response = connection.getresponse()
+            return response.status, b"private" in response.read()
+
+    def await_hot_key(self, tls: ssl.SSLContext | None = None) -> None:
+        def is_shown() -> bool:
+            records = b'{"key":"private","value":"v"}\n' * 500
+            self.done(self.cluster.covey("import", "-", stdin=records))
+            return self.get("/cluster.json", "localhost", tls)[1]
+
+        wait_until(is_shown, PATIENCE, "the console shows the key")
+
+    def test_on_loopback_a_web_page_gets_nothing(self):
+        self.start()
+        self.await_hot_key()
+        for host in "127.0.0.1:9", "[::1]:9", "LOCALHOST.", "n1.localhost:9":
+            self.assertEqual(self.get("/cluster.json", host), (200, True), host)
+        for path in "/cluster.json", "/status.json", "/metrics", "/":
+            for host in "other.example:9", "localhost.example", "127.0.0.1.example":
+                self.assertEqual(self.get(path, host), (403, False), host)
+            for host in "host.docker.internal:9", "192.0.2.1:9":
+                self.assertEqual(self.get(path, host), (200, False), host)
+        self.assertEqual(self.get("/health/ready", "other.example")[0], 200)
+
+    def test_beyond_loopback_keys_need_a_certificate(self):
+        certificates = Certificates(only_good=True)
+        self.addCleanup(certificates.close)
+        self.start(certificates, **{"http.address": "0.0.0.0", "http.tls": "true"})
+        anonymous, user = (
+            ssl.create_default_context(cafile=certificates.path("ca.crt")) for _ in range(2)
+        )
+        user.load_cert_chain(certificates.path("client.crt"), certificates.path("client.key"))
+        self.await_hot_key(user)
+        for path in "/cluster.json", "/status.json", "/metrics":
+            for host in "localhost", "n1.example":
+                self.assertEqual(self.get(path, host, anonymous), (200, False))
 
 
 class StartTest(HttpTest):
