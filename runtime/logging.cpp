@@ -151,7 +151,8 @@ destination audit_destination;
 mode_t mode_of_new_files() {
   auto mask = ::umask(0);
   ::umask(mask);
-  return 0666 & ~mask;
+  // Lines can name keys and users. The group may be that of a log collector.
+  return 0640 & ~mask;
 }
 
 /// Returns an error, or else replaces `current`.
@@ -245,7 +246,7 @@ std::string open_audit_file(const std::string& file,
                             log_queue::notice make_notice) {
   return start_destination(
     "log.audit-file",
-    {file == "-" ? "" : file, STDOUT_FILENO, mode_of_new_files() & 0640},
+    {file == "-" ? "" : file, STDOUT_FILENO, mode_of_new_files()},
     std::move(make_notice), audit_destination);
 }
 

@@ -10,11 +10,14 @@
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/fatal_signals.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <exception>
 #include <map>
+#include <sys/stat.h>
 #include <unistd.h>
+#include <vector>
 
 static_assert(covey::core::slot_count == 16384,
               "clients go by the slots of the nodes: see COVEY_SLOTS");
@@ -31,15 +34,30 @@ using namespace covey::client;
   ::_exit(code);
 }
 
+/// Overwrites the login of a URL in an argument, which `ps` shows to all users.
+void hide_login(char* argument) {
+  std::string_view text{argument};
+  auto start = text.find("://");
+  auto end = text.rfind('@');
+  if (end == std::string_view::npos || start > end)
+    return;
+  auto* rest = std::copy(argument + end + 1, argument + text.size(),
+                         argument + start + 3);
+  std::fill(rest, argument + text.size(), '\0');
+}
+
 int run(const options& opts) {
+  if (opts.command == "certs")
+    end(opts, run_certs(opts));
+  // Other users must be able to read certificates, but no file with keys or
+  // values.
+  ::umask(S_IRWXG | S_IRWXO);
   if (opts.command == "watch")
     end(opts, run_watch(opts));
   if (opts.command == "verify")
     end(opts, run_verify(opts));
   if (opts.command == "trigger")
     end(opts, run_trigger(opts.trigger));
-  if (opts.command == "certs")
-    end(opts, run_certs(opts));
   if (!opts.table_export.table.empty())
     end(opts, export_table(opts.table_export));
   if (opts.command == "copy-table")
@@ -121,11 +139,17 @@ int run(const options& opts) {
 } // namespace
 
 int main(int argc, char** argv) {
+  std::vector<std::string> arguments{argv, argv + argc};
+  std::for_each(argv, argv + argc, hide_login);
+  std::vector<char*> words;
+  words.reserve(arguments.size());
+  for (auto& x : arguments)
+    words.push_back(x.data());
   covey::let_signals_end_process_one();
   // A closed pipe is then an error of the write, which says so.
   std::signal(SIGPIPE, SIG_IGN);
   try {
-    auto parsed = parse_options(argc, argv);
+    auto parsed = parse_options(argc, words.data());
     if (auto* code = std::get_if<int>(&parsed))
       return *code;
     return run(std::get<options>(parsed));

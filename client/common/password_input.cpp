@@ -42,12 +42,12 @@ std::string read_without_echo(std::FILE* from) {
 std::optional<std::string> read_password(std::FILE* from, std::string& error) {
   std::string line{ini::without_byte_order_mark(read_without_echo(from))};
   if (line.empty())
-    error = "the first line is empty; it must hold the password";
+    error = "the first line is empty; it must hold the secret";
   else if (line.size() > core::max_password_bytes)
-    error = "the password is longer than "
+    error = "the first line is longer than "
             + std::to_string(core::max_password_bytes) + " bytes";
   else if (!core::is_utf8(line) || line.find('\0') != std::string::npos)
-    error = "the password is not UTF-8 text; save it as UTF-8";
+    error = "the first line is not UTF-8 text; save it as UTF-8";
   else
     return line;
   return std::nullopt;
