@@ -385,8 +385,7 @@ Examples:
   add_range_and_limit(dump, out);
   dump
     .add_option("--rdb", out.file,
-                "Write an RDB file for Redis 7.0 or later instead. Repeat\n"
-                "the command to resume an interrupted export")
+                "Write an RDB file for Redis 7.0 or later instead")
     ->excludes("--prefix", "--from", "--to", "--reverse", "--limit")
     ->option_text("FILE");
   add_table_export_options(dump, out.table_export);

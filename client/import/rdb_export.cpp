@@ -12,6 +12,7 @@
 #include "covey/core/redis/rdb/parts.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <fcntl.h>
@@ -32,6 +33,16 @@ bool write_text(std::FILE* to, std::string_view bytes) {
   return std::fwrite(bytes.data(), 1, bytes.size(), to) == bytes.size();
 }
 
+bool has_other_value(const core::record& x, std::string_view value,
+                     uint64_t now_ms) {
+  return !core::has_entries(x)
+         && std::any_of(
+           x.siblings.begin(), x.siblings.end(), [&](const auto& y) {
+             return !y.tombstone && y.value != value
+                    && (y.expires_at_ms == 0 || y.expires_at_ms > now_ms);
+           });
+}
+
 /// Turns the rows of a scan into the records of an RDB file.
 class rdb_row_encoder {
 public:
@@ -43,8 +54,10 @@ public:
       return std::nullopt;
     // Redis drops what has expired, but a leaderless keyspace must choose among
     // the values that have not.
-    auto state
-      = core::visible_value(*record, {row.part == 0 ? wall_clock_ms() : 0, 0});
+    auto now_ms = row.part == 0 ? wall_clock_ms() : 0;
+    auto state = core::visible_value(*record, {now_ms, 0});
+    has_dropped_siblings
+      = state.value && has_other_value(*record, *state.value, now_ms);
     if (!state.value)
       return std::string{};
     if (auto catalog = row.key == core::function_catalog_key
@@ -73,6 +86,9 @@ public:
     return std::string{};
   }
 
+  /// Whether the last row has values that its record lacks.
+  bool has_dropped_siblings = false;
+
 private:
   core::rdb::part_joiner joined_;
 };
@@ -90,17 +106,19 @@ public:
 private:
   static constexpr uint32_t min_ranges = 64;
   static constexpr size_t workers = 4;
+  static constexpr uint64_t max_named_keys = 100;
+  static constexpr const char* joined_name = "joined.tmp";
 
-  /// It names the keyspace, so that no export resumes another.
   std::string path_of(uint32_t range) const {
-    return folder_ + '/' + keyspace_.name() + '.' + std::to_string(range)
-           + "-of-" + std::to_string(ranges_);
+    return folder_ + '/' + std::to_string(range) + "-of-"
+           + std::to_string(ranges_);
   }
   void read_ranges();
   void write_range(uint32_t range, partition_snapshots* snapshots);
   void join_ranges();
-  /// Makes the file at `from` durable, and renames it.
-  void publish(std::FILE* file, const std::string& from, const std::string& to);
+  /// Removes the files of this export, or of a killed one, from the folder.
+  void remove_parts() const;
+  void note_siblings(const std::string& key);
   void fail(std::string why, int code = exits::unavailable);
   void fail_on(const char* verb, const std::string& path) {
     auto error = errno;
@@ -120,6 +138,7 @@ private:
   std::string folder_;
   uint32_t ranges_;
   std::atomic<uint32_t> ranges_done_{0};
+  std::atomic<uint64_t> keys_with_siblings_{0};
   std::atomic<int> code_{exits::done};
   /// Written by the thread that has set `code_`.
   std::string error_;
@@ -130,16 +149,24 @@ void rdb_export::fail(std::string why, int code) {
     error_ = std::move(why);
 }
 
-void rdb_export::publish(std::FILE* file, const std::string& from,
-                         const std::string& to) {
-  if (!is_stopped()
-      && (std::fflush(file) != 0 || ::fsync(::fileno(file)) != 0
-          || std::rename(from.c_str(), to.c_str()) != 0))
-    fail_on("write", to);
+void rdb_export::remove_parts() const {
+  std::error_code code;
+  for (std::filesystem::directory_iterator i{folder_, code}, end; i != end;
+       i.increment(code))
+    if (auto name = i->path().filename().string();
+        name == joined_name || name.find("-of-") != std::string::npos)
+      ::unlink(i->path().c_str());
+}
+
+void rdb_export::note_siblings(const std::string& key) {
+  if (keys_with_siblings_++ < max_named_keys)
+    print_above_progress(
+      for_terminal("covey: key '" + key
+                   + "' has siblings, and only the newest is exported."));
 }
 
 void rdb_export::write_range(uint32_t range, partition_snapshots* snapshots) {
-  auto path = path_of(range) + ".tmp";
+  auto path = path_of(range);
   rdb_stream file{std::fopen(path.c_str(), "we"), std::fclose};
   if (file == nullptr)
     return fail_on("create", path);
@@ -156,35 +183,30 @@ void rdb_export::write_range(uint32_t range, partition_snapshots* snapshots) {
       auto bytes = encoder.add(row);
       if (!bytes)
         return fail("a node sent an invalid record for key '" + row.key + "'");
+      if (encoder.has_dropped_siblings)
+        note_siblings(row.key);
       if (!write_text(file.get(), *bytes))
         return fail_on("write", path);
     }
   if (!pages.error().ok())
     return fail("cannot read the keyspace: " + pages.error().text,
                 exit_code(pages.error().code));
-  publish(file.get(), path, path_of(range));
+  if (std::fflush(file.get()) != 0)
+    fail_on("write", path);
 }
 
 void rdb_export::read_ranges() {
-  std::vector<uint32_t> missing;
-  for (uint32_t i = 0; i < ranges_; ++i)
-    if (::access(path_of(i).c_str(), F_OK) != 0)
-      missing.push_back(i);
-  ranges_done_ = ranges_ - static_cast<uint32_t>(missing.size());
-  if (ranges_done_ > 0)
-    std::fprintf(stderr, "covey: export: resuming with %u of %u ranges done.\n",
-                 ranges_done_.load(), ranges_);
   std::optional<partition_snapshots> snapshots;
   if (is_linearizable(keyspace_))
     snapshots.emplace(kv_, how_, keyspace_);
   progress_line progress;
   std::mutex progress_mutex;
-  std::atomic<size_t> next{0};
+  std::atomic<uint32_t> next{0};
   std::vector<std::thread> threads(workers);
   for (auto& thread : threads)
     thread = std::thread{[&] {
-      for (auto i = next++; i < missing.size() && !is_stopped(); i = next++) {
-        write_range(missing[i], snapshots ? &*snapshots : nullptr);
+      for (auto i = next++; i < ranges_ && !is_stopped(); i = next++) {
+        write_range(i, snapshots ? &*snapshots : nullptr);
         auto percent = 100 * ++ranges_done_ / ranges_;
         if (std::lock_guard<std::mutex> guard{progress_mutex};
             progress.is_due())
@@ -196,7 +218,7 @@ void rdb_export::read_ranges() {
 }
 
 void rdb_export::join_ranges() {
-  auto path = folder_ + "/joined.tmp";
+  auto path = folder_ + '/' + joined_name;
   rdb_stream file{std::fopen(path.c_str(), "we"), std::fclose};
   if (file == nullptr)
     return fail_on("create", path);
@@ -216,9 +238,13 @@ void rdb_export::join_ranges() {
       append({chunk.data(), size});
     if (std::ferror(range.get()) != 0)
       return fail_on("read", path_of(i));
+    ::unlink(path_of(i).c_str());
   }
   append(core::rdb::file_footer(checksum));
-  publish(file.get(), path, file_);
+  if (!is_stopped()
+      && (std::fflush(file.get()) != 0 || ::fsync(::fileno(file.get())) != 0
+          || std::rename(path.c_str(), file_.c_str()) != 0))
+    fail_on("write", file_);
 }
 
 int rdb_export::run() {
@@ -228,20 +254,25 @@ int rdb_export::run() {
     fail_on("create", folder_);
   else if (::flock(lock, LOCK_EX | LOCK_NB) != 0)
     fail("another export is writing '" + file_ + "'");
-  if (!is_stopped())
-    read_ranges();
-  if (!is_stopped())
-    join_ranges();
   if (code_ == exits::done) {
-    for (uint32_t i = 0; i < ranges_; ++i)
-      ::unlink(path_of(i).c_str());
+    remove_parts();
+    read_ranges();
+    if (!is_stopped())
+      join_ranges();
+    remove_parts();
     ::rmdir(folder_.c_str());
   }
   if (lock >= 0)
     ::close(lock);
   auto line = code_ == exits::done
                 ? "wrote keyspace " + keyspace_.name() + " to '" + file_ + "'"
-                : "stopped: " + error_ + ". Repeat the command to resume";
+                : "stopped, and left '" + file_ + "' unchanged: " + error_;
+  if (code_ == exits::done && keys_with_siblings_ > 0) {
+    code_ = exits::rejected;
+    line += ", without the older siblings of "
+            + std::to_string(keys_with_siblings_)
+            + " keys; resolve them and export again, or export without --rdb";
+  }
   std::fprintf(stderr, "covey: export: %s.\n", for_terminal(line).c_str());
   return code_;
 }

@@ -6,9 +6,8 @@
 
 namespace covey::client {
 
-/// Writes the keyspace of `how` to `file`, and returns the exit code. Finished
-/// ranges of slots are kept beside the file until it is complete, so a repeated
-/// export resumes.
+/// Writes the keyspace of `how` to `file`, and returns the exit code. Only a
+/// complete export replaces the file, and it takes nothing from an earlier run.
 int export_rdb(const std::string& file, const request_options& how, client& kv);
 
 } // namespace covey::client

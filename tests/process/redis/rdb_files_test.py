@@ -126,15 +126,39 @@ class ExportTest(FileCase):
             self.assertEqual(os.listdir(self.home), [self.file.name])
             self.assert_holds(self.start_server(), contents(client))
 
-    def test_a_failed_export_resumes(self) -> None:
-        self.default.mset({f"k{i}": i for i in range(2000)})
-        obstacle = self.home / "dump.rdb.parts" / "default.40-of-64.tmp"
+    def test_an_export_takes_nothing_from_an_earlier_one(self) -> None:
+        keys = [f"k{i}" for i in range(2000)]
+        self.default.mset(dict.fromkeys(keys, "old"))
+        parts = self.home / "dump.rdb.parts"
+        obstacle = parts / "40-of-64"
         obstacle.mkdir(parents=True)
-        self.assert_says(self.covey("default", "export", "--rdb", self.file), 3, "to resume")
-        self.assertFalse(self.file.exists())
+        self.assert_says(self.covey("default", "export", "--rdb", self.file), 3, "unchanged")
+        self.assertEqual([*self.home.rglob("*")], [parts, obstacle])
         obstacle.rmdir()
-        self.assert_says(self.covey("default", "export", "--rdb", self.file), 0, "resuming with")
+        # As a killed export leaves them.
+        for name in "3-of-64", "default.3-of-64", "joined.tmp":
+            (parts / name).write_bytes(b"\0\4gone\3old")
+        self.default.mset(dict.fromkeys(keys, "new"))
+        self.done(self.covey("default", "export", "--rdb", self.file))
+        self.assertEqual(os.listdir(self.home), [self.file.name])
         self.assert_holds(self.start_server(), contents(self.default))
+
+    def test_an_export_names_the_siblings_that_it_leaves_out(self) -> None:
+        for value in "older", "newer":
+            self.done(self.covey("plain", "put", "cart", value))
+        outcome = self.covey("plain", "export", "--rdb", self.file)
+        self.assert_says(outcome, 5, "key 'cart' has siblings")
+        self.assertEqual(self.start_server().get("cart"), b"newer")
+
+    def test_files_with_data_are_private_whatever_the_umask(self) -> None:
+        self.addCleanup(os.umask, os.umask(0))
+        records = b'{"key":"k","value":"v"}\nnot a record\n'
+        files = "--rejects", self.home / "rejects", "--ack-log", self.home / "acked"
+        self.covey("default", "import", "-", *files, stdin=records)
+        self.done(self.covey("default", "export", "--rdb", self.file))
+        modes = {x.name: x.stat().st_mode & 0o777 for x in self.home.iterdir()}
+        names = "rejects", "acked", "acked.marks", "dump.rdb"
+        self.assertEqual(modes, dict.fromkeys(names, 0o600))
 
 
 if __name__ == "__main__":
