@@ -252,6 +252,9 @@ int file_import::run(bool accepts_base) {
   loader_->accepts_base = accepts_base;
   if (report_.ok() && (!replays || prepare_replay()))
     read_all();
+  if (target_.unread_batches > 0)
+    report_.stop("covey's replies to some writes were lost, so it may have "
+                 "refused them; repeat the command");
   if (replays && report_.ok())
     target_.finish();
   return summarize();

@@ -32,7 +32,11 @@ private:
   void replicate();
   void replay_for_a_second();
   void await_silence();
+  /// Names the keys and libraries that differ, and returns their number.
+  uint64_t compare();
   void verify();
+  /// Finds the writes that covey has refused in replies that nobody has read.
+  void look_for_unnamed_losses();
   void follow();
   void finish();
   int summarize(bool has_finished);
@@ -78,13 +82,16 @@ void live_import::await_silence() {
   }
 }
 
-void live_import::verify() {
+uint64_t live_import::compare() {
+  auto unread = target_.unread_batches;
   verification all{context_};
   for (auto& link : source_.links)
     all.run(*link);
   const auto& check = all.total;
   if (!report_.ok())
-    return;
+    return 0;
+  if (target_.unread_batches == unread)
+    target_.unread_batches = 0;
   json_["verified"] = {{"compared", check.compared},
                        {"different", check.different},
                        {"too_large", check.too_large}};
@@ -92,7 +99,22 @@ void live_import::verify() {
               + " keys compared, " + std::to_string(check.different)
               + " different, " + std::to_string(check.too_large)
               + " too large to compare.");
-  if (check.different > 0)
+  return check.different;
+}
+
+void live_import::look_for_unnamed_losses() {
+  while (target_.unread_batches > 0 && report_.ok()) {
+    report_.say(
+      "covey: import: an interruption has lost covey's replies to some "
+      "writes; comparing all keys.");
+    // The keys of writes that were named before differ too.
+    auto different = compare();
+    report_.losses = std::max(report_.losses, different);
+  }
+}
+
+void live_import::verify() {
+  if (compare() > 0)
     report_.stop(source_.is_scanned
                    ? "the copy differs from the source; stop the writers, and "
                      "repeat the command with --finish"
@@ -134,6 +156,10 @@ void live_import::replicate() {
     source_.catch_up();
     has_writers_ = target_.client_writes > 0;
   }
+  if (mode.finishes || !mode.verifies)
+    look_for_unnamed_losses();
+  if (report_.ok())
+    target_.confirm_replies();
   source_.close();
 }
 
@@ -156,6 +182,10 @@ void live_import::finish() {
     add_gap("any writes that sent no notification");
   if (report_.losses > 0)
     add_gap("the keys or writes that were named as not stored");
+  if (target_.unread_batches > 0)
+    add_gap("any writes that covey has refused during an interruption");
+  if (context_.hides_libraries)
+    add_gap("any function libraries, because the source refuses FUNCTION LIST");
   if (source_.is_writable_replica)
     add_gap("any writes that clients have sent to the replica itself");
   if (has_writers_ || opts_.migration.no_wait

@@ -127,6 +127,11 @@ void live_source::step() {
   for (auto& link : links) {
     link->poll(is_idle && link == links.back() ? link_round
                                                : std::chrono::milliseconds{});
+    // This costs a write, so it waits for a pause in the source's writes.
+    if (!link->is_open()
+        || (is_idle && link == links.back()
+            && last_sequence_ == context_.target.state().sequence))
+      context_.target.confirm_replies();
     link->reconnect();
   }
 }

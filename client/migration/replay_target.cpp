@@ -278,6 +278,7 @@ void replay_target::take_markers(std::vector<marker>& all) {
          stored.front().text};
     for (size_t i = 0; i < x->shards.size(); ++i)
       to.applied[i] = x->shards[i].applied;
+    to.has_unread_replies = x->has_unread_replies;
     all.push_back(std::move(*x));
   }
 }
@@ -292,6 +293,7 @@ void replay_target::take_over() {
   state_ = core::migration::combine_markers(all).value_or(state_);
   state_.mapping = core::migration::encode_mapping(map_.names());
   report_.losses = state_.losses;
+  unread_batches = std::exchange(state_.has_unread_replies, false) ? 1 : 0;
   if (!all.empty() && state_.phase == import_phase::copying)
     await_earlier_load(port, databases(), report_);
 }
@@ -384,7 +386,9 @@ replay_target::try_commit(keyspace& to, std::vector<redis_command> commands) {
   for (size_t i = 0; i < state_.shards.size(); ++i)
     state_.shards[i].applied = to.applied[i];
   state_.losses = report_.losses;
-  auto next = core::migration::encode_marker(state_);
+  auto written = state_;
+  written.has_unread_replies = state_.has_unread_replies || unread_batches > 0;
+  auto next = core::migration::encode_marker(written);
   commands.insert(commands.begin(), {"MULTI"});
   commands.push_back({"SET", marker_key, next});
   commands.push_back({"EXEC"});
@@ -412,6 +416,7 @@ replay_target::try_commit(keyspace& to, std::vector<redis_command> commands) {
     return std::nullopt;
   if (result.empty() || !result.back().is_error()) {
     to.stored = std::move(next);
+    to.has_unread_replies = written.has_unread_replies;
   } else if (commands.size() == 3) {
     report_.stop("cannot store the marker: " + result.back().text);
   }
@@ -429,6 +434,12 @@ void replay_target::require_commit(keyspace& to, redis_command x) {
 void replay_target::store_state() {
   for (auto& [database, to] : claimed_)
     commit(to, {});
+}
+
+void replay_target::confirm_replies() {
+  for (auto& [database, to] : claimed_)
+    if (to.has_unread_replies && unread_batches == 0)
+      commit(to, {});
 }
 
 void replay_target::remove_keys(keyspace& from, const std::string& slots,
@@ -470,6 +481,7 @@ void replay_target::start_shard(size_t shard, const std::string& node,
   if (state_.shards.size() == 1) {
     report_.losses = 0;
     replayed = 0;
+    unread_batches = 0;
   }
   for (auto& [database, to] : claimed_)
     to.applied[shard] = 0;
@@ -551,7 +563,13 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
   auto applied_before = std::exchange(to.applied[shard], writes.back().offset);
   // The marker counts them even if this process ends before it can name them.
   report_.losses += known_losses;
+  // Keys expire after the writers have stopped, and their deletion cannot fail.
+  auto may_fail = !std::all_of(writes.begin(), writes.end(),
+                               std::mem_fn(&write::is_deletion));
+  state_.has_unread_replies = may_fail;
   auto replies = commit(to, std::move(commands));
+  state_.has_unread_replies = false;
+  unread_batches += may_fail && replies.empty() ? 1 : 0;
   report_.losses -= known_losses;
   if (!report_.ok() || (!replies.empty() && replies.back().is_error())) {
     progress.resume = before;
@@ -572,6 +590,12 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
   }
   auto has_new_losses
     = !replies.empty() && note_refusals(writes, replies.back().items);
+  report_writes(database, writes);
+  if (has_new_losses)
+    commit(to, {});
+}
+
+void replay_target::report_writes(uint64_t database, const write_list& writes) {
   for (const auto& x : writes) {
     replayed
       += x.effect.loss.empty() && !x.is_second_part && !x.is_scanned ? 1 : 0;
@@ -582,8 +606,6 @@ void replay_target::apply_writes(size_t shard, uint64_t database,
                    + (x.effect.commands.empty() ? "" : "fully ")
                    + "replayed: " + x.effect.loss + '.');
   }
-  if (has_new_losses)
-    commit(to, {});
 }
 
 void replay_target::apply(core::migration::write_batch batch, size_t shard) {

@@ -51,6 +51,9 @@ public:
   void note_resharding(size_t shard);
   /// Stops the import if another process has taken over.
   void store_state();
+  /// Records that the replies to the last batches were read, so that a process
+  /// that takes over need not look for refused writes.
+  void confirm_replies();
   /// Gives all keys their real expiry times, and removes the markers.
   void finish();
 
@@ -68,6 +71,10 @@ public:
   uint64_t replayed = 0;
   /// Writes that have arrived, and that an expiry cannot have caused.
   uint64_t client_writes = 0;
+  /// Batches whose replies no process has read. They were applied, but covey
+  /// may have refused some of their writes. Whoever has compared all keys
+  /// resets it.
+  uint64_t unread_batches = 0;
   /// Keys that `finish` has removed, because their time had passed.
   uint64_t expired = 0;
 
@@ -82,6 +89,8 @@ private:
     std::string stored{};
     /// By shard.
     std::map<size_t, uint64_t> applied{};
+    /// As in `stored`.
+    bool has_unread_replies = false;
   };
 
   /// Becomes the owner of the markers in `found_` that it does not own yet, and
@@ -112,6 +121,8 @@ private:
   /// `resume` is stored with the last write.
   void apply_writes(size_t shard, uint64_t database, write_list writes,
                     core::migration::source_position resume);
+  /// Counts the writes of a stored batch, and names the lost ones.
+  void report_writes(uint64_t database, const write_list& writes);
   /// Gives a MOVE or COPY the command that creates its key.
   void read_copied_key(write& x);
   /// Also deletes unfinished copies of large keys, and the probe of a killed

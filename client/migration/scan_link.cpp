@@ -169,10 +169,7 @@ void scan_link::copy_libraries() {
   auto found = libraries_in(list);
   if (!found && !core::migration::is_refusal(list.text))
     return close(list.text);
-  if (!found && !std::exchange(has_warned_of_libraries_, true))
-    report_.say("covey: import: warning: " + name()
-                + " refuses FUNCTION LIST. If it has function libraries, load "
-                  "them into covey yourself.");
+  context_.hides_libraries = context_.hides_libraries || !found;
   if (!found || found == libraries_)
     return;
   target_.set_libraries(*found, !is_shard());

@@ -37,7 +37,6 @@ private:
   /// As they were last copied.
   std::optional<library_sources> libraries_;
   clock::time_point libraries_read_;
-  bool has_warned_of_libraries_ = false;
   large_copies large_{context_, *this, shard_};
   /// The reply to a PING follows the notifications of all earlier writes.
   uint64_t pings_ = 0;

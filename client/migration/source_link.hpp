@@ -28,6 +28,8 @@ struct link_context {
   std::function<void(const source_link&)> serve_others{};
   bool has_loaded_snapshot = false;
   uint64_t scanned_keys = 0;
+  /// A source without PSYNC has refused FUNCTION LIST.
+  bool hides_libraries = false;
 };
 
 /// A failure closes the link if a new connection may help, and otherwise stops

@@ -11,6 +11,7 @@ namespace {
 constexpr const char* server_format = "import-1";
 constexpr const char* shards_format = "import-2";
 constexpr std::string_view held_fields_suffix = "+fields";
+constexpr std::string_view unread_replies_suffix = "+unread";
 constexpr size_t marker_head_words = 6;
 constexpr size_t words_per_shard = 6;
 
@@ -19,6 +20,14 @@ std::string spaced_numbers(std::initializer_list<uint64_t> numbers) {
   for (auto number : numbers)
     result += ' ' + std::to_string(number);
   return result;
+}
+
+bool take_suffix(std::string& format, std::string_view suffix) {
+  auto start = format.size() - std::min(format.size(), suffix.size());
+  if (std::string_view{format}.substr(start) != suffix)
+    return false;
+  format.resize(start);
+  return true;
 }
 
 } // namespace
@@ -48,6 +57,8 @@ size_t import_marker::copied_shards() const {
 std::string encode_marker(const import_marker& x) {
   auto phase = static_cast<uint64_t>(x.phase);
   std::string suffix{x.has_held_fields ? held_fields_suffix : ""};
+  if (x.has_unread_replies)
+    suffix += unread_replies_suffix;
   if (const auto& only = x.shards.front();
       only.slots == whole_source && !only.is_scanned())
     return x.owner + ' ' + server_format + suffix + ' ' + x.mapping + ' '
@@ -69,10 +80,8 @@ std::optional<import_marker> decode_marker(std::string_view text) {
   std::vector<std::string> words;
   if (!split_line(text, words) || words.size() < 2)
     return std::nullopt;
-  auto format_end = std::min(words[1].find('+'), words[1].size());
-  auto has_held_fields = words[1].substr(format_end) == held_fields_suffix;
-  if (has_held_fields)
-    words[1].resize(format_end);
+  auto has_unread_replies = take_suffix(words[1], unread_replies_suffix);
+  auto has_held_fields = take_suffix(words[1], held_fields_suffix);
   if (words.size() == 10 && words[1] == server_format)
     words
       = {words[0],     shards_format, words[2], words[4], words[5], words[9],
@@ -91,6 +100,7 @@ std::optional<import_marker> decode_marker(std::string_view text) {
   import_marker result{
     words[0],  number(3), words[2],       static_cast<import_phase>(number(4)),
     number(5), {},        has_held_fields};
+  result.has_unread_replies = has_unread_replies;
   for (auto i = marker_head_words; i < words.size(); i += words_per_shard)
     result.shards.push_back({words[i],
                              words[i + 1],
@@ -110,8 +120,11 @@ combine_markers(const std::vector<import_marker>& all) {
                                   [](const auto& x, const auto& y) {
                                     return x.sequence < y.sequence;
                                   });
-  for (const auto& x : all)
+  for (const auto& x : all) {
     result.has_held_fields = result.has_held_fields || x.has_held_fields;
+    result.has_unread_replies
+      = result.has_unread_replies || x.has_unread_replies;
+  }
   // A change of phase reaches the keyspaces one by one.
   for (auto phase : {import_phase::copying, import_phase::finishing})
     for (const auto& x : all)

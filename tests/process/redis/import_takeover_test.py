@@ -2,15 +2,18 @@
 
 import concurrent.futures
 import contextlib
+import pathlib
 import select
 import signal
 import socket
 import socketserver
 import threading
+from collections.abc import Callable
 from typing import Any
 
 from tests.harness import skips
 from tests.harness.apps import url
+from tests.harness.cluster import wait_until
 from tests.harness.migration_case import EXPIRY_S
 from tests.harness.replay_case import ReplayCase, port_of, run
 
@@ -28,6 +31,8 @@ class Gate(socketserver.ThreadingTCPServer):
     """Forwards its connections to a port once it is open."""
 
     daemon_threads = True
+    # Runs once, instead of forwarding an error reply. The connection then ends.
+    at_error: Callable[[], None] | None = None
 
     def __init__(self, port: int) -> None:
         super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
@@ -40,6 +45,10 @@ class Gate(socketserver.ThreadingTCPServer):
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as to:
             other = {request: to, to: request}
             while data := (ready := select.select([*other], [], [])[0][0]).recv(65536):
+                if self.at_error and ready is to and b"\n-ERR" in data:
+                    action, self.at_error = self.at_error, None
+                    action()
+                    return
                 other[ready].sendall(data)
 
 
@@ -73,6 +82,44 @@ class TakeoverTest(ReplayCase):
         self.assert_says(self.replay(self.url, "--finish"), 0, "the copy is complete")
         follower.wait(WAIT_SECONDS)
         self.assert_copied(server)
+
+    def lose_the_reply_to_a_refused_write(self, kills: bool) -> None:
+        server = self.source()
+        gate = self.enterContext(Gate(self.port))
+        self.addCleanup(gate.shutdown)
+        gate.is_open.set()
+        self.port = gate.server_address[1]
+        follower = self.follow()
+        gate.at_error = follower.kill if kills else lambda: None
+        # covey's values have at most 1 MB here.
+        run(server, "SETRANGE large 2000000 x")
+        wait_until(lambda: gate.at_error is None, WAIT_SECONDS, "the reply is lost")
+        if not kills:
+            self.await_write(server, "later")
+        outcome = self.replay(self.url, "--finish")
+        self.assert_says(outcome, 5, "key 'large' of database 0 differs", "the copy lacks")
+
+    def test_a_write_is_named_if_a_kill_loses_its_refusal(self) -> None:
+        self.lose_the_reply_to_a_refused_write(kills=True)
+
+    def test_a_write_is_named_if_the_network_loses_its_refusal(self) -> None:
+        self.lose_the_reply_to_a_refused_write(kills=False)
+
+    def test_the_switch_compares_no_keys_if_all_replies_were_read(self) -> None:
+        server = self.source()
+        self.follow()
+        self.await_write(server, "first")
+        self.await_follower(lambda: b"unread" not in self.default.get("covey:import"), "a pause")
+        outcome = self.replay(self.url, "--finish")
+        self.assert_says(outcome, 0, "the copy is complete")
+        self.assertNotIn("compar", outcome.err)
+
+    def test_the_password_in_a_url_is_hidden_from_other_processes(self) -> None:
+        self.source().config_set("requirepass", "hunter2")
+        self.url = self.url.replace("://", "://default:hunter2@")
+        shown = pathlib.Path(f"/proc/{self.follow().pid}/cmdline").read_text()
+        self.assertIn("redis://127.0.0.1", shown)
+        self.assertNotIn("hunter2", shown)
 
     def pause_follower(self) -> Any:
         server = self.source()
