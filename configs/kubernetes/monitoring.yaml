@@ -15,6 +15,10 @@ spec:
       relabelings:
         - {action: replace, targetLabel: job, replacement: covey}
         - {action: replace, targetLabel: instance, sourceLabels: [namespace, pod], separator: /}
+      scheme: https
+      tlsConfig:
+        serverName: covey-client.covey.svc
+        ca: {secret: {name: "covey-node-tls", key: ca.crt}}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -193,6 +197,16 @@ spec:
         for: 2m
         labels:
           severity: page
+      - alert: CoveyOldDataDirectory
+        annotations:
+          action: The directory may hold writes that no other replica has, and deleted
+            data. 'covey status' names it. Check your data, and then delete the directory.
+          runbook: docs/how-to/erase.md#old-data-directories
+          summary: '{{ $labels.instance }} keeps a data directory that it has moved aside'
+        expr: covey_old_data_directories > 0
+        for: 1h
+        labels:
+          severity: ticket
       - alert: CoveyScrubOverdue
         annotations:
           action: 'Look for read errors in the node''s log. If there are none, the disk
@@ -255,8 +269,8 @@ spec:
       - alert: CoveyReplicasNotCompared
         annotations:
           action: Run 'covey status --json' and look for a member whose repair.compared_s_ago
-            is high or missing. Start that member. If it is permanently lost, run 'covey
-            remove NAME', because it also blocks purging.
+            is high or missing. Start that member. If it is permanently lost, replace
+            it, because it also blocks purging.
           runbook: docs/how-to/troubleshoot.md#replicas-differ
           summary: '{{ $labels.instance }}: anti-entropy repair is overdue'
         expr: covey_repair_compared_age_seconds > 86400 or covey_repair_never_compared_peers

@@ -47,7 +47,14 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # ScheduleAnyway lets a one-machine cluster run. In production, use DoNotSchedule.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - labelSelector:
+              matchLabels:
+                app.kubernetes.io/component: node
+                app.kubernetes.io/name: covey
+            topologyKey: kubernetes.io/hostname
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -67,6 +74,37 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+          args:
+            - "--keyspaces.db1.policy=linearizable"
+            - "--keyspaces.db1.serves=redis:1"
+            - "--keyspaces.db10.policy=linearizable"
+            - "--keyspaces.db10.serves=redis:10"
+            - "--keyspaces.db11.policy=linearizable"
+            - "--keyspaces.db11.serves=redis:11"
+            - "--keyspaces.db12.policy=linearizable"
+            - "--keyspaces.db12.serves=redis:12"
+            - "--keyspaces.db13.policy=linearizable"
+            - "--keyspaces.db13.serves=redis:13"
+            - "--keyspaces.db14.policy=linearizable"
+            - "--keyspaces.db14.serves=redis:14"
+            - "--keyspaces.db15.policy=linearizable"
+            - "--keyspaces.db15.serves=redis:15"
+            - "--keyspaces.db2.policy=linearizable"
+            - "--keyspaces.db2.serves=redis:2"
+            - "--keyspaces.db3.policy=linearizable"
+            - "--keyspaces.db3.serves=redis:3"
+            - "--keyspaces.db4.policy=linearizable"
+            - "--keyspaces.db4.serves=redis:4"
+            - "--keyspaces.db5.policy=linearizable"
+            - "--keyspaces.db5.serves=redis:5"
+            - "--keyspaces.db6.policy=linearizable"
+            - "--keyspaces.db6.serves=redis:6"
+            - "--keyspaces.db7.policy=linearizable"
+            - "--keyspaces.db7.serves=redis:7"
+            - "--keyspaces.db8.policy=linearizable"
+            - "--keyspaces.db8.serves=redis:8"
+            - "--keyspaces.db9.policy=linearizable"
+            - "--keyspaces.db9.serves=redis:9"
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -81,6 +119,7 @@ spec:
             - {name: COVEYD_NODE_LISTEN_ADDRESS, value: 0.0.0.0}
             - {name: COVEYD_NODE_DATA_DIRECTORY, value: /var/lib/covey/data}
             - {name: COVEYD_HTTP_ADDRESS, value: 0.0.0.0}
+            - {name: COVEYD_HTTP_TLS, value: "true"}
             - {name: COVEYD_REDIS_PORT, value: "6379"}
             - {name: COVEYD_KEYSPACES_DEFAULT_POLICY, value: "linearizable"}
             # The autoscaler runs if the program is /usr/share/covey/scaling/kubernetes.sh, which needs autoscaler.yaml.
@@ -96,6 +135,7 @@ spec:
             - {name: COVEY_TLS_KEY, value: /etc/covey/tls/tls.key}
             - {name: COVEY_TLS_CA, value: /etc/covey/tls/ca.crt}
             - {name: COVEYD_CLUSTER_NAME, value: "covey"}
+            - {name: COVEYD_LIMITS_VALUE_BYTES, value: "16777216"}
             - {name: COVEYD_REDIS_CLUSTER, value: "false"}
             - {name: COVEYD_RUNTIME_WORKERS, value: "2"}
           ports:
@@ -106,19 +146,19 @@ spec:
           # Succeeds during recovery and while the node waits for others, so there is no
           # startup probe.
           livenessProbe:
-            httpGet: {path: /health/live, port: http, scheme: HTTP}
+            httpGet: {path: /health/live, port: http, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           # Also fails on a pod that is cut off from the majority. Nodes find each other
           # through the headless Service, which ignores readiness.
           readinessProbe:
-            httpGet: {path: /health/serving, port: http, scheme: HTTP}
+            httpGet: {path: /health/serving, port: http, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 5
           # A pod is ready before it has received the writes that it missed. A serving node
-          # therefore delays its own stop until all other members have caught up. The port may
-          # use TLS, with a certificate that does not name the loopback address.
+          # therefore delays its own stop until all other members have caught up. The node's
+          # certificate need not name the loopback address.
           lifecycle:
             preStop:
               exec:
@@ -126,8 +166,7 @@ spec:
                   - sh
                   - -c
                   - >-
-                    if curl --fail --silent --max-time 5 http://127.0.0.1:7201/health/ready ||
-                    curl --fail --silent --max-time 5 --insecure https://127.0.0.1:7201/health/ready;
+                    if curl --fail --silent --max-time 5 --insecure https://127.0.0.1:7201/health/ready;
                     then covey may-stop "$POD_NAME" --wait-s 300; fi
           resources:
             limits:

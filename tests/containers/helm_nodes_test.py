@@ -83,7 +83,7 @@ class NodesTest(ContainerTest):
         ]
         self.deploy(
             {
-                "tls": {"http": True, "clientCertificate": "optional"},
+                "tls": {"clientCertificate": "optional"},
                 "access": {"users": users},
                 "monitoring": {"enabled": True},
                 "backup": {"keySecret": "key"},
@@ -96,7 +96,7 @@ class NodesTest(ContainerTest):
         first = self.start_hook()
         self.cluster.scale(3)
         self.assertRaises(AssertionError, first.wait)
-        self.assertIn("must hold the password", first.log())
+        self.assertIn("must hold the secret", first.log())
         self.covey("user", "add", "ops", "--certificate")
         self.chart.secrets["covey-users"] = {"shop": PASSWORD + "\n"}
         self.start_hook().wait()
@@ -106,6 +106,8 @@ class NodesTest(ContainerTest):
         with connect(host=self.address, username="-shop", password=PASSWORD, **tls) as client:
             self.assertTrue(client.set("key", "value"))
         login = {"username": "-shop", "password": PASSWORD}
+        with connect(host=self.address, db=15, **login, **tls) as client:
+            self.assertTrue(client.set("key", bytes(2 << 20)))
         self.check_cluster_port(17379, ssl_check_hostname=True, **login, **tls)
         self.assertIn("covey_node_info", self.scrape())
         self.start(self.cluster.backup_settings()).wait()
@@ -136,7 +138,6 @@ class NodesTest(ContainerTest):
     def test_the_archiver_takes_points_with_the_rights_of_its_first_user(self) -> None:
         self.deploy(
             {
-                "tls": {"http": True},
                 "access": {"users": [{"name": "ops", "certificate": True, "role": "admin"}]},
                 "monitoring": {"enabled": True},
                 "backup": {"enabled": False},
@@ -188,6 +189,17 @@ class NodesTest(ContainerTest):
         # A value that is left in place must not fail a later change that repairs a pod.
         self.cluster.kill("covey-2")
         self.start_finish(version).wait()
+
+    def test_a_release_with_one_database_and_plain_http_takes_the_default_values(self) -> None:
+        self.deploy({"tls": {"http": False}, "settings": {"redis": {"databases": "default"}}})
+        self.cluster.scale(3)
+        self.covey("put", "key", "value")
+        self.chart.objects = render({})
+        self.cluster.spec = self.chart.specs("StatefulSet")["covey"]
+        self.cluster.rolling_restart()
+        self.assertEqual(self.covey("get", "key").strip(), "value")
+        self.assertNotIn("cannot serve", self.covey("status"))
+        self.covey("keyspace", "add", "db1", "--policy=linearizable", "--serves=redis:1")
 
     def test_ports_keyspaces_and_retention_without_tls(self) -> None:
         self.deploy(

@@ -18,6 +18,7 @@ ADMIN = {"name": "ops", "certificate": True, "role": "admin"}
 AWKWARD = 'a: "b" #c\n{{ .Release.Name }} $(POD_NAME) $$ \\ é <&>'
 SAME_TEAM = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"team": "1"}}}
 APART = {"requiredDuringSchedulingIgnoredDuringExecution": [SAME_TEAM]}
+MACHINE = "kubernetes.io/hostname"
 TRIGGER = {"table": "Orders", "url": "http://function:8080/$(A)"}
 EVERYTHING: dict[str, Any] = {
     "image": {"tag": "1.10", "pullSecrets": ["007"]},
@@ -96,7 +97,7 @@ class RenderTest(unittest.TestCase):
             ("cannot log in", {"access": {"users": [ADMIN, {"name": "app"}]}}),
             ("twice", {"access": {"users": [ADMIN, ADMIN]}}),
             ("tls.enabled", {"access": {"users": [ADMIN]}, "tls": {"enabled": False}}),
-            ("tls.http", {"access": {"users": [ADMIN]}, "monitoring": {"enabled": True}}),
+            ("tls.http", EVERYTHING | {"tls": {"http": False}}),
             ("different ports", {"redis": {"port": 7201}}),
             ("different ports", {"settings": {"redis": {"cluster-port": 6379}}}),
             ("manages http.tls", {"settings": {"http": {"tls": True}}}),
@@ -143,6 +144,25 @@ class RenderTest(unittest.TestCase):
             for ports, key in (published, "port"), (opened, "containerPort"):
                 found = [x[key] for x in ports if x["name"] == "redis-cluster"]
                 self.assertEqual(found, expected, values)
+
+    def test_redis_has_16_databases_unless_the_values_choose_others(self) -> None:
+        def served(values: dict[str, Any]) -> int:
+            return sum(".serves=redis:" in x for x in node_container(values).get("args", []))
+
+        self.assertEqual(served({}), 15)
+        self.assertEqual(served({"redis": {"enabled": False}}), 0)
+        self.assertEqual(served({"settings": {"redis": {"databases": "default"}}}), 0)
+        self.assertEqual(served({"keyspaces": {"jobs": {"serves": "redis:1"}}}), 1)
+
+    def test_the_http_port_follows_tls_and_prometheus_needs_no_new_secret(self) -> None:
+        for tls, scheme in ({}, "https"), ({"enabled": False}, "http"), ({"http": False}, "http"):
+            values = {"tls": tls, "monitoring": {"enabled": True}}
+            container = node_container(values)
+            [endpoint] = spec_of("PodMonitor", values)["podMetricsEndpoints"]
+            self.assertEqual(container["readinessProbe"]["httpGet"]["scheme"], scheme.upper())
+            self.assertEqual("COVEYD_HTTP_TLS" in str(container["env"]), scheme == "https")
+            self.assertEqual(endpoint.get("scheme", "http"), scheme)
+            self.assertNotIn("prometheus-tls", str(endpoint))
 
     def test_the_nodes_migrate_old_data_only_on_request(self) -> None:
         self.assertIn("--migrate", node_container({"upgrade": {"migrate": True}})["args"])
@@ -346,7 +366,8 @@ class ControllerTest(ContainerTest):
         self.assertEqual(spec["template"]["spec"]["containers"][0]["image"], "localhost/covey:2")
         self.assertEqual(spec["template"]["metadata"]["annotations"], {"note": AWKWARD})
         self.assertEqual(spec["template"]["metadata"]["labels"]["team"], "1")
-        self.assertEqual(spec["template"]["spec"]["affinity"], {"podAntiAffinity": APART})
+        [terms] = spec["template"]["spec"]["affinity"]["podAntiAffinity"].values()
+        self.assertEqual([x["topologyKey"] for x in terms], ["zone", MACHINE])
         self.assertEqual(self.api.get("service/true-client")["spec"]["type"], "NodePort")
         self.assertEqual(self.api.get("configmap/true-apply")["data"]["cluster.conf"], AWKWARD)
         dashboard = json.loads(self.api.get("configmap/true-dashboard")["data"]["covey.json"])
@@ -354,6 +375,44 @@ class ControllerTest(ContainerTest):
         self.assertEqual(dashboard, json.loads(source.read_text()))
         self.api.helm("uninstall", "true")
         self.api.get("pvc/true-backups")
+
+    def install_pods(self, release: str, values: dict[str, Any], count: int) -> None:
+        self.install(release, values)
+        selector = f"app.kubernetes.io/name={release},app.kubernetes.io/component=node"
+        wait_until(lambda: len(self.api.get("pods", "-l", selector)["items"]) == count, "the pods")
+
+    def test_nodes_get_their_own_machines_unless_they_already_share_one(self) -> None:
+        def keeps_apart(release: str) -> bool:
+            spec = self.api.get(f"statefulset/{release}")["spec"]["template"]["spec"]
+            return MACHINE in str(spec.get("affinity"))
+
+        for release, machines in ("spread", "abc"), ("crowded", "aab"):
+            self.install_pods(release, {"placement": {"shareMachines": True}}, 3)
+            self.assertFalse(keeps_apart(release))
+            for i, machine in enumerate(machines):
+                pod = {"name": f"{release}-{i}"}
+                binding = {"apiVersion": "v1", "kind": "Binding", "metadata": pod}
+                text = json.dumps(binding | {"target": {"name": machine}})
+                self.api.kubectl("create", "--filename=-", input=text)
+            notes = self.install(release, {"image": {"tag": "2"}})
+            self.assertEqual(keeps_apart(release), release == "spread")
+            self.assertEqual("Some nodes share a machine" in notes, release == "crowded")
+
+    def test_replicas_are_not_lowered_while_a_removed_pod_is_a_member(self) -> None:
+        self.install_pods("four", {"replicas": 4}, 4)
+        self.report("four-3", ready=True)
+        three = "four", {"replicas": 3}
+        self.assertRaisesRegex(AssertionError, "covey decommission four-3", self.install, *three)
+        self.report("four-3", ready=False)
+        self.install(*three)
+
+    def test_the_permission_to_delete_data_counts_for_one_upgrade(self) -> None:
+        def may_delete(allows: bool) -> bool:
+            self.install("once", {"description": "[keyspaces.a]", "deleteData": allows})
+            return "--delete-data" in self.api.helm("get", "hooks", "once")
+
+        granted = [may_delete(x) for x in (False, True, True, True, False, True)]
+        self.assertEqual(granted, [False, True, False, False, False, True])
 
     def test_a_pod_uses_the_backup_claim_before_any_hook_or_backup_runs(self) -> None:
         self.install("new", {})

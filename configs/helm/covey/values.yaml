@@ -10,7 +10,7 @@ image:
   # Names of Secrets.
   pullSecrets: []
 
-# At least 3. Before you lower it, run `covey decommission` for each pod that will be removed.
+# At least 3. It can be lowered once `covey decommission` has retired each pod that will be removed.
 # With the autoscaler, it applies only to the first installation.
 replicas: 3
 
@@ -37,7 +37,8 @@ keyspaces:
 # lists. It removes no user or keyspace. Its secret files are the keys of `access.secret`. If it is
 # what switches access control on, it must also list `backup.user` and `monitoring.user`.
 description: ""
-# Lets the description delete data, or give a port other data. Set it for one upgrade only.
+# Lets the description delete data, or give a port other data. It counts only in the upgrade that
+# changes it from false to true.
 deleteData: false
 
 # Other settings of docs/reference/settings.md, by section.
@@ -48,11 +49,15 @@ settings:
   runtime:
     # Raise it with the CPU request. Without a CPU limit, covey's default is half of the machine's cores.
     workers: 2
+  limits:
+    # As with `coveyd --preset=redis`.
+    value-bytes: 16777216
   redis:
     # Clients of `redis.port` see a standalone server behind the Service.
     cluster: false
 
-# The keyspaces in `settings.redis.databases` are linearizable by default.
+# A new cluster has 16 linearizable databases: the keyspaces default and db1 to db15. To choose others,
+# list them in `settings.redis.databases`, or give a keyspace `serves: redis:N`.
 redis:
   enabled: true
   # For standalone clients. Redis Cluster clients use this port plus 11000, which is 17379.
@@ -87,8 +92,8 @@ tls:
   secret: ""
   # `optional` also admits clients that have only a password or an access key.
   clientCertificate: required
-  # Serves the metrics, the console and the probes over HTTPS.
-  http: false
+  # Whether the metrics, the console and the probes use HTTPS. By default, they follow `enabled`.
+  http: null
 
 # While access control is off, each installation or upgrade adds these users and switches it on.
 # Afterwards, use `description` or `covey user`. One user must have the role admin.
@@ -114,8 +119,8 @@ backup:
   tlsSecret: ""
   # The certificate's common name. It is added to the first users, unless they list it.
   user: backup
-  # A Secret whose entry `key` has at least 16 characters. Backups then include the users, with their
-  # passwords and access keys encrypted. `user` needs the role admin, and gets it as a first user.
+  # A Secret whose entry `key` has at least 16 characters. Backups then include the users'
+  # passwords and access keys, encrypted. `user` needs the role admin, and gets it as a first user.
   keySecret: ""
   # A claim to use instead of creating RELEASE-backups.
   existingClaim: ""
@@ -189,7 +194,8 @@ monitoring:
   sharedAlerts: true
   # CoveyNeverBackedUp fires after this time without a first backup.
   firstBackupWithin: 26h
-  # With `tls.http`, Prometheus's client certificate. Empty for RELEASE-prometheus-tls.
+  # Prometheus's client certificate. If it is empty, RELEASE-prometheus-tls is used with `access.users`,
+  # with a `description` that names `user`, and with `tls.http: true`.
   tlsSecret: ""
   # The certificate's common name. It is added to the first users, unless they list it.
   user: prometheus
@@ -235,8 +241,11 @@ autoscaler:
   mostNodes: 12
 
 placement:
-  # Spreads the nodes over zones and machines. ScheduleAnyway lets a one-machine cluster run.
-  # In production, use DoNotSchedule.
+  # true lets several nodes run on one machine, whose failure can then lose data. By default, each
+  # node needs its own machine, unless the release's nodes already share one.
+  shareMachines: null
+  # The nodes are spread evenly over zones and machines. With DoNotSchedule, a pod waits if that is
+  # impossible, and every machine needs a zone label.
   whenUnsatisfiable: ScheduleAnyway
   # Makes each zone a rack. Set it before the first installation, and not with the autoscaler.
   racksFromZones: false

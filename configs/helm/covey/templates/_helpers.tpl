@@ -35,6 +35,30 @@ redis-cluster: {{ . }}
 {{- .Values.redis.enabled | ternary $port 0 }}
 {{- end }}
 
+{{/* The scheme of the HTTP port. */}}
+{{- define "covey.httpScheme" -}}
+{{ kindIs "bool" .Values.tls.http | ternary .Values.tls.http .Values.tls.enabled | ternary "https" "http" }}
+{{- end }}
+
+{{/* Not empty if nodes may share a machine. Pods that already do may have volumes that no other machine can mount. */}}
+{{- define "covey.sharesMachines" -}}
+{{- if kindIs "bool" .Values.placement.shareMachines }}
+{{- .Values.placement.shareMachines | ternary "true" "" }}
+{{- else }}
+{{- $machines := list }}
+{{- range $i := until (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "replicas" 0 | int) }}
+{{- $machines = append $machines (lookup "v1" "Pod" $.Release.Namespace (print $.Release.Name "-" $i) | dig "spec" "nodeName" "") | compact }}
+{{- end }}
+{{- eq (len $machines) (len (uniq $machines)) | ternary "" "true" }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if this revision may delete data. Helm can carry a value over from the previous revision, where it was meant for another change. */}}
+{{- define "covey.deletesData" -}}
+{{- $before := lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-apply") | dig "data" "delete-data" "" }}
+{{- if and .Values.deleteData (not $before) }}true{{ end }}
+{{- end }}
+
 {{- define "covey.nodeSecret" -}}
 {{ .Values.tls.secret | default (print .Release.Name "-node-tls") }}
 {{- end }}

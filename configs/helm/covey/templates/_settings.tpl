@@ -32,6 +32,17 @@ COVEYD_{{ join "_" . | replace "-" "_" | upper }}
 {{- $_ := set $all (first .) (mergeOverwrite $defaults $given) }}
 {{- end }}
 {{- end }}
+{{- /* A cluster stores `serves` when it forms. Unlike `redis.databases`, it leaves an existing cluster's databases alone. */}}
+{{- $chosen := dig "redis" "databases" "" .Values.settings }}
+{{- range $all }}
+{{- $chosen = or $chosen (hasPrefix "redis" (.serves | default "")) }}
+{{- end }}
+{{- if and .Values.redis.enabled (not $chosen) (eq $all.default.policy "linearizable") }}
+{{- range $i := untilStep 1 16 1 }}
+{{- $name := print "db" $i }}
+{{- $_ := set $all $name (mergeOverwrite (dict "policy" "linearizable" "serves" (print "redis:" $i)) (get $all $name | default dict)) }}
+{{- end }}
+{{- end }}
 {{- toJson $all }}
 {{- end }}
 
@@ -66,7 +77,7 @@ COVEYD_{{ join "_" . | replace "-" "_" | upper }}
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
 {{- end }}
 - {name: COVEYD_HTTP_ADDRESS, value: 0.0.0.0}
-{{- if .Values.tls.http }}
+{{- if eq (include "covey.httpScheme" .) "https" }}
 - {name: COVEYD_HTTP_TLS, value: "true"}
 {{- end }}
 - {name: COVEYD_REDIS_PORT, value: "{{ .Values.redis.enabled | ternary .Values.redis.port 0 | int }}"}

@@ -19,7 +19,8 @@
 {{- end }}
 {{- /* A rollback runs the job of the old revision, whose permission to delete data must not count again. */}}
 {{- $jobs := dict "apply" "post-install,post-upgrade,post-rollback" }}
-{{- if .Values.deleteData }}
+{{- $deletesData := include "covey.deletesData" . }}
+{{- if $deletesData }}
 {{- $jobs = dict "apply" "post-install,post-upgrade" "undo" "post-rollback" }}
 {{- end }}
 {{- range $job, $hooks := $jobs }}
@@ -46,7 +47,7 @@ spec:
       containers:
         - name: apply
           {{- include "covey.container" . | nindent 10 }}
-          command: [sh, /etc/covey/scripts/apply.sh{{ if and .Values.deleteData (eq $job "apply") }}, --delete-data{{ end }}]
+          command: [sh, /etc/covey/scripts/apply.sh{{ if and $deletesData (eq $job "apply") }}, --delete-data{{ end }}]
           env:
             # Not the clients' Service: it has no endpoints while a port lacks its keyspace.
             - {name: COVEY_NODES, value: "{{ $name }}:7101"}
@@ -93,6 +94,10 @@ spec:
 {{- end }}
 {{- end }}
 {{ include "covey.script" (list . "apply") }}
+  {{- if .Values.deleteData }}
+  # Tells the next revision that this value has been used.
+  delete-data: used
+  {{- end }}
   {{- with .Values.description }}
   cluster.conf: {{ toJson . }}
   {{- end }}

@@ -9,11 +9,23 @@
 {{- if and (or .Values.tls.http .Values.access.users) (not .Values.tls.enabled) }}
 {{- fail "tls.http and access.users need TLS: set tls.enabled" }}
 {{- end }}
-{{- if and .Values.access.users .Values.monitoring.enabled (not .Values.tls.http) }}
-{{- fail "with access.users, Prometheus logs in with a certificate: set tls.http" }}
+{{- if and .Values.access.users .Values.monitoring.enabled (eq (include "covey.httpScheme" .) "http") }}
+{{- fail "with access.users, Prometheus logs in with a certificate: remove tls.http" }}
 {{- end }}
 {{- if and .Values.autoscaler.enabled .Values.placement.racksFromZones }}
 {{- fail "the autoscaler needs one StatefulSet per rack: switch off autoscaler.enabled or placement.racksFromZones" }}
+{{- end }}
+{{- if not .Values.autoscaler.enabled }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "replicas" 0 | int }}
+{{- range $i := untilStep (int .Values.replicas) $running 1 }}
+{{- $pod := print $.Release.Name "-" $i }}
+{{- /* A pod is not ready once it has been decommissioned. */}}
+{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (printf "%s is still a member: run `covey decommission %s` before you lower replicas, or set replicas to %d" $pod $pod $running) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if and .Values.triggers (not .Values.dynamodb.enabled) }}
 {{- fail "triggers need the DynamoDB port: set dynamodb.enabled" }}

@@ -16,14 +16,17 @@ spec:
       relabelings:
         - {action: replace, targetLabel: job, replacement: covey}
         - {action: replace, targetLabel: instance, sourceLabels: [namespace, pod], separator: /}
-      {{- if .Values.tls.http }}
-      {{- $secret := $monitoring.tlsSecret | default (print .Release.Name "-prometheus-tls") | quote }}
+      {{- if eq (include "covey.httpScheme" .) "https" }}
+      {{- $logsIn := or $monitoring.tlsSecret .Values.tls.http .Values.access.users (contains $monitoring.user (.Values.description | default "")) }}
+      {{- $secret := $monitoring.tlsSecret | default (empty $logsIn | ternary (include "covey.nodeSecret" .) (print .Release.Name "-prometheus-tls")) | quote }}
       scheme: https
       tlsConfig:
         serverName: {{ .Release.Name }}-client.{{ .Release.Namespace }}.svc
         ca: {secret: {name: {{ $secret }}, key: ca.crt}}
+        {{- if $logsIn }}
         cert: {secret: {name: {{ $secret }}, key: tls.crt}}
         keySecret: {name: {{ $secret }}, key: tls.key}
+        {{- end }}
       {{- end }}
 {{- if or $monitoring.sharedAlerts .Values.backup.enabled (.Values.archiver).enabled .Values.triggers }}
 ---

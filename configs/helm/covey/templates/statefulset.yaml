@@ -1,5 +1,12 @@
 {{- $labels := include "covey.labels" (list . "node") }}
-{{- $scheme := .Values.tls.http | ternary "HTTPS" "HTTP" }}
+{{- $scheme := include "covey.httpScheme" . | upper }}
+{{- $affinity := deepCopy (.Values.placement.affinity | default dict) }}
+{{- if not (include "covey.sharesMachines" .) }}
+{{- $key := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $labels)) }}
+{{- $terms := append (dig "podAntiAffinity" $key list $affinity) $apart }}
+{{- $affinity = mergeOverwrite $affinity (dict "podAntiAffinity" (dict $key $terms)) }}
+{{- end }}
 {{- $wait := int .Values.rollout.stopWaitSeconds }}
 {{- $replicas := .Values.replicas }}
 {{- /* An upgrade must not remove the pods that the autoscaler has added. */}}
@@ -34,10 +41,10 @@ spec:
       # {{ $wait }} s for the preStop hook, and 180 s for the node to drain requests and save its state.
       terminationGracePeriodSeconds: {{ add $wait 180 }}
       {{- include "covey.pod" . | nindent 6 }}
-      {{- with .Values.placement.affinity }}
-      affinity: {{ toJson . }}
+      {{- with $affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
-      # ScheduleAnyway lets a one-machine cluster run. In production, use DoNotSchedule.
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}
@@ -75,8 +82,8 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
           # A pod is ready before it has received the writes that it missed. A serving node
-          # therefore delays its own stop until all other members have caught up. The port may
-          # use TLS, with a certificate that does not name the loopback address.
+          # therefore delays its own stop until all other members have caught up. The node's
+          # certificate need not name the loopback address.
           lifecycle:
             preStop:
               exec:
@@ -84,8 +91,7 @@ spec:
                   - sh
                   - -c
                   - >-
-                    if curl --fail --silent --max-time 5 http://127.0.0.1:7201/health/ready ||
-                    curl --fail --silent --max-time 5 --insecure https://127.0.0.1:7201/health/ready;
+                    if curl --fail --silent --max-time 5 --insecure {{ lower $scheme }}://127.0.0.1:7201/health/ready;
                     then covey may-stop "$POD_NAME" --wait-s {{ $wait }}; fi
           resources:
             {{- $resources := deepCopy .Values.resources }}
