@@ -69,7 +69,7 @@ redis:
 memcached:
   enabled: false
   port: 11211
-  # A cache by default, for clients that use the Service. If they list the pods, give it `sharding: client`.
+  # A cache by default. Clients can use the Service, or list the pods.
   keyspace: memcached
 
 dynamodb:
