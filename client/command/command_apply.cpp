@@ -170,7 +170,7 @@ private:
   }
 
   void guard_data() {
-    if (opts_.apply.deletes_data || !errors_.empty())
+    if (opts_.deletes_data || !errors_.empty())
       return;
     for (const auto& line : endangered_data(*plan_, opts_, kv_))
       if (opts_.apply.is_dry_run)

@@ -132,6 +132,7 @@ private:
   bool create_target();
   bool copy();
   bool compare();
+  bool copy_quotas();
   void summarize() const;
 
   bool change(const wire::KeyspaceRequest& request);
@@ -257,7 +258,6 @@ bool conversion::check_target() {
     if (auto code = static_cast<errc>(reply.code()); code != errc::none)
       return stop(reply.text(), exit_code(code));
     warn_of_conversion(source_, planned_keyspace(creation_));
-    warn_of_lost_quota("keyspace", source_, target_name_);
     return true;
   }
   if (!is_linearizable(*found) || found->read_only()
@@ -381,6 +381,23 @@ bool conversion::compare() {
                      exits::unavailable));
 }
 
+/// Last, because the copy may need more room than the source, or evict keys.
+bool conversion::copy_quotas() {
+  wire::KeyspaceRequest request;
+  for (const auto& option : core::keyspace_options())
+    if (auto text = find_option(source_, option).value_or(option.initial);
+        option.rules.is_quota && text != option.initial
+        && find_option(target_, option).value_or(option.initial)
+             == option.initial)
+      set_option(request, option, text);
+  if (request.ByteSizeLong() == 0)
+    return true;
+  announce("copying the quotas");
+  request.set_name(target_name_);
+  request.set_alter(true);
+  return change(request);
+}
+
 void conversion::summarize() const {
   if (opts_.json) {
     print(json_text({{"source", opts_.source},
@@ -393,7 +410,8 @@ void conversion::summarize() const {
   print(target_name_ + ": " + std::to_string(keys_) + " keys copied from "
         + opts_.source + " and verified\nNext, switch the clients to "
         + target_name_ + ", and a Redis database with 'covey keyspace alter "
-        + target_name_ + " --serves redis:N'. Then run 'covey keyspace remove "
+        + target_name_
+        + " --serves redis:N --delete-data'. Then run 'covey keyspace remove "
         + opts_.source + " --yes'.\nTo keep using " + opts_.source
         + " instead, run " + unlock_command() + ".\n");
 }
@@ -403,7 +421,7 @@ int conversion::run() {
   if (!check_source() || !check_target())
     return exit_code_;
   if (pause_writes() && check_siblings() && create_target() && copy()
-      && compare()) {
+      && compare() && copy_quotas()) {
     summarize();
     return exits::done;
   }

@@ -7,6 +7,7 @@
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/client/description/data_guard.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 #include <cstdio>
@@ -25,6 +26,17 @@ int list_keyspaces(const options& opts, client& kv) {
   return exits::done;
 }
 
+/// Emptying and removal always need the confirmation, which the parser checks.
+failure guard_keyspace_change(const options& opts, client& kv) {
+  const auto& x = opts.change;
+  if (opts.deletes_data || x.empty() || x.has_split() || x.has_merge())
+    return {};
+  auto plan_change = [&x](cluster_plan& plan) {
+    return plan.change_keyspace(x);
+  };
+  return guard_change(plan_change, x.dry_run(), opts, kv);
+}
+
 } // namespace
 
 int run_keyspace(const options& opts, client& kv) {
@@ -37,10 +49,13 @@ int run_keyspace(const options& opts, client& kv) {
     return kv.change_keyspace(x, opts.request);
   };
   // A new keyspace gives up nothing, unless it takes over a port.
-  auto r = (opts.change.alter() || !opts.change.serves().empty())
-               && !opts.change.cancel()
-             ? send_after_warnings("keyspace", opts.change, send)
-             : send(opts.change);
+  auto may_give_up = (opts.change.alter() || !opts.change.serves().empty())
+                     && !opts.change.cancel();
+  if (auto error = may_give_up ? guard_keyspace_change(opts, kv) : failure{};
+      error.code != errc::none)
+    return report("keyspace", error);
+  auto r = may_give_up ? send_after_warnings("keyspace", opts.change, send)
+                       : send(opts.change);
   if (auto code = static_cast<errc>(r.code()); code != errc::none)
     return report("keyspace", {code, r.text(), false, false});
   auto dry = opts.change.dry_run();

@@ -5,6 +5,7 @@
 #include "covey/client/common/json_lines.hpp"
 #include "covey/client/common/table.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/client/description/data_guard.hpp"
 #include "covey/client/description/member_settings.hpp"
 
 #include <algorithm>
@@ -126,7 +127,10 @@ void add_settings_command(CLI::App& app, options& out) {
   auto add_verb = [&settings](const char* name, const char* help) -> CLI::App& {
     return *settings.add_subcommand(name, help)->fallthrough();
   };
-  add_verb("set", "Change live settings on all nodes, also on later ones")
+  auto& set
+    = add_verb("set", "Change live settings on all nodes, also on later ones");
+  add_delete_data(set, out);
+  set
     .add_option_function<std::vector<std::string>>(
       "SETTINGS",
       [&out](const std::vector<std::string>& texts) {
@@ -165,6 +169,14 @@ int run_settings(const options& opts, client& kv) {
       return x.second
              == (known != now.cluster_settings().end() ? known->second : "");
     });
+  auto plan_change = [&opts](cluster_plan& plan) {
+    return plan.set_settings(opts.settings);
+  };
+  if (auto error = opts.deletes_data
+                     ? failure{}
+                     : guard_change(plan_change, false, opts, kv);
+      error.code != errc::none)
+    return report("settings", error);
   auto reply = kv.manage_users(request, opts.request);
   if (reply.code() != 0)
     return report("settings", {static_cast<errc>(reply.code()), reply.text()});

@@ -45,6 +45,8 @@ void add_mergeable_commands(CLI::App& app, options& out,
 /// decommission, remove, weight, cancel and accept-loss.
 void add_member_changes(CLI::App& app, options& out);
 
+/// The flag that passes the guard of client/description/data_guard.hpp.
+void add_delete_data(CLI::App& cmd, options& out);
 void add_keyspace_command(CLI::App& app, options& out);
 /// Throws CLI::ValidationError.
 void check_keyspace(const options& out);

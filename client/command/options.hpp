@@ -50,7 +50,6 @@ struct certs_options {
 struct apply_options {
   bool is_dry_run = false;
   bool prunes = false;
-  bool deletes_data = false;
   /// A dry run whose exit code says whether there are differences.
   bool checks = false;
   uint32_t wait_s = 60;
@@ -110,8 +109,8 @@ struct options : common_arguments {
   std::string source;
   /// convert: --continue was given, so the new keyspace may have keys.
   bool go_on = false;
-  /// empty and remove: --yes was given.
-  bool is_sure = false;
+  /// --delete-data, or --yes of empty and remove.
+  bool deletes_data = false;
   // decommission, remove, weight, cancel and accept-loss; `no_wait` also
   // keyspace.
   wire::MemberRequest member_change;

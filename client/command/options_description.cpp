@@ -77,8 +77,7 @@ void add_description_commands(CLI::App& app, options& out) {
   apply.add_flag("--prune", out.apply.prunes,
                  "If FILE lists users, keyspaces or settings, remove the "
                  "others of that kind");
-  apply.add_flag("--delete-data", out.apply.deletes_data,
-                 "Allow changes that delete data, or give a port other data");
+  add_delete_data(apply, out);
   apply
     .add_option("--wait-s", out.apply.wait_s,
                 "Maximum time to wait for the cluster to form")

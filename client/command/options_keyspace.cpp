@@ -208,7 +208,7 @@ void add_merge(CLI::App& keyspace, options& out) {
 void add_deletion(CLI::App& keyspace, options& out, const char* name,
                   const char* help, bool removes) {
   auto& cmd = add_verb(keyspace, out, name, help);
-  cmd.add_flag("--yes", out.is_sure,
+  cmd.add_flag("--delete-data,--yes", out.deletes_data,
                "Confirm permanent deletion; consider 'covey backup' first");
   cmd
     .add_flag_function(
@@ -228,6 +228,11 @@ void add_deletion(CLI::App& keyspace, options& out, const char* name,
 }
 
 } // namespace
+
+void add_delete_data(CLI::App& cmd, options& out) {
+  cmd.add_flag("--delete-data", out.deletes_data,
+               "Allow changes that delete data, or give a port other data");
+}
 
 void add_keyspace_command(CLI::App& app, options& out) {
   auto& cmd = add_command(
@@ -259,6 +264,7 @@ void add_keyspace_command(CLI::App& app, options& out) {
   cmd.require_subcommand(1);
   auto& add = add_verb(cmd, out, "add", "Add a keyspace");
   add_keyspace_options(add, out.change);
+  add_delete_data(add, out);
   add_keyspace_flags(add, out.change, {"partitions"});
   add.callback([&out] {
     auto implied = options_for_port(out.change);
@@ -276,6 +282,7 @@ void add_keyspace_command(CLI::App& app, options& out) {
   auto& alter = add_verb(cmd, out, "alter",
                          "Change the specified settings of a keyspace");
   add_keyspace_options(alter, out.change);
+  add_delete_data(alter, out);
   // Nodes say why these cannot be altered.
   for (const auto& option : core::keyspace_options())
     if (auto* flag = alter.get_option_no_throw("--" + option.key);
@@ -322,7 +329,7 @@ void add_keyspace_command(CLI::App& app, options& out) {
 
 void check_keyspace(const options& out) {
   const auto& request = out.change;
-  if (request.empty() && !out.is_sure && !request.dry_run())
+  if (request.empty() && !out.deletes_data && !request.dry_run())
     throw CLI::ValidationError("--yes", "is required: all data in keyspace "
                                           + request.name()
                                           + " would be permanently deleted");

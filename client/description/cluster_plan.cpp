@@ -74,8 +74,6 @@ std::vector<std::string> user_warnings(const core::epoch& from,
   std::vector<std::string> result;
   if (from.access.enforced && !to.enforced)
     result.emplace_back("without access control, every client has all rights");
-  if (!to.enforced && to.retired.size() > from.access.retired.size())
-    result.emplace_back("revoked certificates work until access control is on");
   for (const auto& x : to.users)
     for (const auto& grant : x.grants)
       if (auto name = grant.first.substr(0, grant.first.find('/'));
@@ -210,14 +208,16 @@ std::string cluster_plan::set_keyspace(const std::string& name,
     return "there is no keyspace " + name
            + "; to add it, give its policy, and its replication unless it is "
              "linearizable or a cache";
+  return change_keyspace(request, {"keyspace " + name
+                                   + (current ? " changes " : " is added with ")
+                                   + details});
+}
+
+std::string cluster_plan::change_keyspace(const wire::KeyspaceRequest& request,
+                                          std::vector<std::string> lines) {
   std::string error;
-  auto effect = change_of(request, error);
-  return effect ? add_step(
-           {request,
-            {"keyspace " + name + (current ? " changes " : " is added with ")
-             + details}},
-           *effect)
-                : error;
+  auto effect = change_of(with_default_replication(request, epoch_), error);
+  return effect ? add_step({request, std::move(lines)}, *effect) : error;
 }
 
 std::string cluster_plan::remove_keyspace(const std::string& name) {

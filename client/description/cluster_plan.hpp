@@ -55,6 +55,9 @@ public:
   /// keyspaces that are stored with it.
   std::string set_keyspace(const std::string& name,
                            const described_keyspace& wanted);
+  /// For a request that adds or alters a keyspace.
+  std::string change_keyspace(const wire::KeyspaceRequest& request,
+                              std::vector<std::string> lines = {});
   std::string remove_keyspace(const std::string& name);
   /// Call it once. The certificates in `wanted.retired` are revoked too.
   std::string set_users(const core::access_policy& wanted);

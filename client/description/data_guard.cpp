@@ -1,6 +1,7 @@
 #include "covey/client/description/data_guard.hpp"
 
 #include "covey/client/common/polling.hpp"
+#include "covey/client/common/warnings.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
@@ -77,24 +78,64 @@ bool is_near_quota(uint64_t quota_mb, const core::keyspace& ks,
          && has_more_than(std::min(threshold, max_read_bytes), ks, opts, kv);
 }
 
+bool is_near_stream_budget(const core::data_risk& risk,
+                           const common_arguments& opts, client& kv) {
+  auto status = kv.describe(opts.request);
+  for (const auto& x : status.keyspaces())
+    if (x.name() == risk.keyspace)
+      return x.usage().stream_bytes() > (risk.quota_mb << 20) / 2;
+  return true;
+}
+
+bool concerns_data(const core::data_risk& risk, const core::keyspace& ks,
+                   const common_arguments& opts, client& kv) {
+  using condition = core::data_risk::condition;
+  switch (risk.when) {
+    case condition::has_keys:
+      return has_more_than(0, ks, opts, kv);
+    case condition::is_near_quota:
+      return is_near_quota(risk.quota_mb, ks, opts, kv);
+    case condition::is_near_stream_budget:
+      return is_near_stream_budget(risk, opts, kv);
+    default:
+      return true;
+  }
+}
+
 } // namespace
 
 std::vector<std::string> endangered_data(const cluster_plan& plan,
                                          const common_arguments& opts,
                                          client& kv) {
-  using condition = core::data_risk::condition;
   std::vector<std::string> result;
   for (const auto& x : plan.data_risks()) {
     if (std::find(result.begin(), result.end(), x.text) != result.end())
       continue;
     auto ks = plan.keyspace(x.keyspace);
-    if (x.when == condition::always || !ks
-        || (x.when == condition::has_keys
-              ? has_more_than(0, *ks, opts, kv)
-              : is_near_quota(x.quota_mb, *ks, opts, kv)))
+    if (!ks || concerns_data(x, *ks, opts, kv))
       result.push_back(x.text);
   }
   return result;
+}
+
+failure
+guard_change(const std::function<std::string(cluster_plan&)>& plan_change,
+             bool is_dry_run, const common_arguments& opts, client& kv) {
+  failure error;
+  auto plan = cluster_plan::begin(opts, kv, error);
+  // The cluster refuses a change for the same reasons as the plan, and says
+  // why.
+  if (!plan || !plan_change(*plan).empty())
+    return error;
+  std::string text;
+  for (const auto& line : endangered_data(*plan, opts, kv))
+    text += line + "; ";
+  if (text.empty())
+    return {};
+  if (!is_dry_run)
+    return {errc::change_refused, text + "add --delete-data to allow that"};
+  print_warning(opts.command, text + "that needs --delete-data");
+  return {};
 }
 
 } // namespace covey::client

@@ -1,4 +1,4 @@
-// Finds out which risks of a plan concern data that exists.
+// The guard of every command against changes that take data from applications.
 
 #pragma once
 
@@ -11,5 +11,12 @@ namespace covey::client {
 std::vector<std::string> endangered_data(const cluster_plan& plan,
                                          const common_arguments& opts,
                                          client& kv);
+
+/// For a command that makes one change, which `plan_change` adds to a plan.
+/// Returns why the command must not go on without --delete-data. A dry run
+/// prints that as a warning instead.
+failure
+guard_change(const std::function<std::string(cluster_plan&)>& plan_change,
+             bool is_dry_run, const common_arguments& opts, client& kv);
 
 } // namespace covey::client

@@ -1,11 +1,13 @@
 #include "covey/core/cluster/changes/data_risks.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace covey::core {
 
@@ -81,6 +83,14 @@ void add_port_risk(const std::string& port, const std::string& from,
     out.push_back({risk_condition::has_keys, to, text});
 }
 
+/// 0 if the cluster sets none.
+uint64_t stream_budget_mb(const epoch& x) {
+  auto setting = x.settings.find("dynamodb.stream-budget-mb");
+  return setting == x.settings.end()
+           ? 0
+           : static_cast<uint64_t>(to_integer(setting->second).value_or(0));
+}
+
 } // namespace
 
 std::vector<data_risk> data_risks(const epoch& from, const epoch& to,
@@ -99,6 +109,12 @@ std::vector<data_risk> data_risks(const epoch& from, const epoch& to,
                   result);
   add_port_risk("memcached", x.memcached, y.memcached, result);
   add_port_risk("dynamodb", x.dynamodb, y.dynamodb, result);
+  if (auto budget = stream_budget_mb(to);
+      lowers_limit(stream_budget_mb(from), budget))
+    result.push_back({risk_condition::is_near_stream_budget, x.dynamodb,
+                      "the streams of each table are trimmed to "
+                        + std::to_string(budget) + " MB, which deletes data",
+                      budget});
   // Other nodes may open ports that this node does not.
   for (const auto& ks : after.keyspaces)
     for (const auto& old : before.keyspaces)
@@ -113,6 +129,43 @@ std::vector<data_risk> data_risks(const epoch& from, const epoch& to,
                               }),
                result.end());
   return result;
+}
+
+std::string why_edit_endangers_data(const epoch& used, const epoch& edited) {
+  auto has_same_place = [](const member& x, const member& y) {
+    return std::tie(x.id, x.rack, x.data_centre, x.weight)
+           == std::tie(y.id, y.rack, y.data_centre, y.weight);
+  };
+  if (used.members.size() + edited.members.size() > 2
+      && !std::equal(used.members.begin(), used.members.end(),
+                     edited.members.begin(), edited.members.end(),
+                     has_same_place))
+    return "the members differ, which would hide stored keys; restore the old "
+           "list, and add or remove members as docs/how-to/resize.md describes";
+  for (const auto& old : used.keyspaces) {
+    const auto* next = edited.find_keyspace(old.name);
+    if (old.is_cache())
+      continue;
+    if (next == nullptr)
+      return "keyspace " + old.name
+             + " is missing, which would hide its keys; restore its section, "
+               "and use 'covey keyspace remove'";
+    if (next->policy != old.policy || next->hash_tags != old.hash_tags)
+      return "keyspace " + old.name
+             + " has another policy or hash-tags setting, which would hide or "
+               "drop stored values; restore the old settings, and copy the "
+               "keys into a new keyspace";
+    // The store refuses another replication.
+    auto altered = *next;
+    altered.replication = old.replication;
+    std::vector<data_risk> risks;
+    add_keyspace_risks(edited, old, altered, risks);
+    if (!risks.empty())
+      return risks.front().text
+             + "; restore the old setting, and use 'covey keyspace alter "
+               "--delete-data'";
+  }
+  return {};
 }
 
 } // namespace covey::core
