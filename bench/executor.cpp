@@ -100,7 +100,8 @@ void executor::read_modify_write(const operation& what, callback done) {
             seen.not_found = r.values.empty();
             seen.siblings = r.values.size() > 1;
             auto how = how_;
-            how.context = std::move(r.context);
+            if (!r.linearizable)
+              how.context = std::move(r.context);
             kv_.put(key_of(what.key), values_.next(), how,
                     [seen, done](auto&& put) mutable {
                       seen.code = put.code;

@@ -1,5 +1,6 @@
 #include "covey/client/client_impl.hpp"
 #include "covey/client/connection/lasting_dialer.hpp"
+#include "covey/client/version_context.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/values/reply.hpp"
@@ -63,6 +64,33 @@ Reply to_reply(outcome& o) {
   return reply;
 }
 
+/// A transaction has no absolute expiry times.
+request_options with_relative_expiry(request_options x) {
+  using std::chrono::milliseconds;
+  if (x.expires_at_ms == 0)
+    return x;
+  auto left = milliseconds{x.expires_at_ms}
+              - std::chrono::duration_cast<milliseconds>(
+                std::chrono::system_clock::now().time_since_epoch());
+  x.time_to_live = left > milliseconds::zero() ? left : milliseconds{-1};
+  return x;
+}
+
+/// A linearizable keyspace cannot keep a concurrent write as a sibling, so a
+/// write with an outdated context fails.
+callback failing_on_conflict(bool removes, callback done) {
+  return [removes, done = std::move(done)](result&& r) {
+    if (r.applied) {
+      r.context = version_context(removes ? key_version{} : r.version);
+    } else if (r.ok()) {
+      r.code = errc::bad_context;
+      r.text = "the key has changed since the context was read; get the key "
+               "again, or use update()";
+    }
+    done(std::move(r));
+  };
+}
+
 } // namespace
 
 wire::PutRequest put_request(std::string&& key,
@@ -100,7 +128,8 @@ result to_result(outcome& o) {
     r.needed = get->needed();
     r.version = version_from_wire(get->version());
     r.linearizable = get->has_version();
-    r.context = std::move(*get->mutable_context());
+    r.context = r.linearizable ? version_context(r.version)
+                               : std::move(*get->mutable_context());
     r.values.reserve(static_cast<size_t>(get->values_size()));
     for (auto& value : *get->mutable_values())
       r.values.push_back(std::move(value));
@@ -207,6 +236,13 @@ core::request_id client::new_request_id() {
 
 void client::put(std::string key, std::string value,
                  const request_options& options, callback done) {
+  if (auto version = version_in_context(options.context)) {
+    transaction body;
+    body.if_version(key, *version);
+    body.put(std::move(key), std::move(value));
+    return transact(std::move(body), with_relative_expiry(options),
+                    failing_on_conflict(false, std::move(done)));
+  }
   auto request = put_request(std::move(key), options);
   request.set_value(std::move(value));
   impl_->write(std::move(request), options, std::move(done));
@@ -214,6 +250,13 @@ void client::put(std::string key, std::string value,
 
 void client::remove(std::string key, const request_options& options,
                     callback done) {
+  if (auto version = version_in_context(options.context)) {
+    transaction body;
+    body.if_version(key, *version);
+    body.remove(std::move(key));
+    return transact(std::move(body), options,
+                    failing_on_conflict(true, std::move(done)));
+  }
   auto request = put_request(std::move(key), options);
   request.set_tombstone(true);
   impl_->write(std::move(request), options, std::move(done));

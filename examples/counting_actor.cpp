@@ -67,8 +67,6 @@ int main(int argc, char** argv) try {
   }
   covey::system_config config;
   config.load<caf::io::middleman>();
-  config.set("middleman.heartbeat-interval",
-             caf::timespan{std::chrono::seconds{1}});
   caf::actor_system sys{config};
   auto node = sys.middleman().remote_actor<covey::supervisor_actor>(
     argv[1], static_cast<uint16_t>(port));

@@ -19,8 +19,6 @@ using namespace std::chrono_literals;
 struct config : covey::system_config {
   config() {
     load<caf::io::middleman>();
-    // A node cuts connections that are silent for long.
-    set("middleman.heartbeat-interval", caf::timespan{1s});
     set("middleman.connection-timeout", caf::timespan{3s});
   }
 };

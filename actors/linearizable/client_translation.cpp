@@ -181,6 +181,10 @@ operation_of(client_op& op, const core::keyspace& ks, uint64_t date_ms,
                               0,
                               ttl_of(*mutate, date_ms)};
   }
+  if (!op.context().empty())
+    return error_response(errc::bad_context,
+                          "a linearizable keyspace has versions instead of "
+                          "contexts; get the key again");
   if (auto* transact = op.find<client_transact>()) {
     form = result_form::transaction;
     steps = std::move(transact->body);

@@ -108,7 +108,7 @@ bool read_value(const options& opts, std::string& out) {
 result look(client& kv, const std::string& key, request_options& how) {
   auto start = std::chrono::steady_clock::now();
   auto seen = kv.get(key, how);
-  how.context = seen.context;
+  how.context = seen.linearizable ? "" : seen.context;
   how.timeout -= std::chrono::duration_cast<std::chrono::milliseconds>(
     std::chrono::steady_clock::now() - start);
   return seen;
@@ -200,7 +200,7 @@ int run_get(const options& opts, client& kv) {
     return report(opts.command, {r.code, r.text, false, false});
   if (r.values.empty()) {
     // What has expired or was deleted can be followed, too.
-    if (opts.json && !r.context.empty()) {
+    if (opts.json && !r.context.empty() && !r.linearizable) {
       nlohmann::ordered_json object;
       set_bytes(object, "key", opts.key);
       object["context"] = core::base64_encode(r.context);

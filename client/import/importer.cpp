@@ -151,6 +151,8 @@ void importer::look(record_ptr r) {
       return;
     }
     r->looked = true;
+    if (answer.linearizable)
+      answer.context.clear();
     r->deleted = mode_ == import_mode::complete && !answer.context.empty();
     if (mode_ == import_mode::overwrite && !r->what.sibling)
       r->context = std::move(answer.context);
@@ -165,7 +167,8 @@ void importer::look_again(record_ptr r) {
     r->deleted = answer.values.empty();
     // Without a context there is no deletion, only a replica that lags.
     if (r->deleted && revives())
-      r->deleted = !answer.context.empty() && !has_expired(r->what.value);
+      r->deleted = !answer.linearizable && !answer.context.empty()
+                   && !has_expired(r->what.value);
     answered(r, std::move(answer));
   });
 }

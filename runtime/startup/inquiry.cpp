@@ -30,7 +30,6 @@ struct settings : system_config {
     set("scheduler.policy", caf::atom("sharing"));
     set("scheduler.max-threads", size_t{1});
     set("middleman.workers", size_t{0});
-    set("middleman.heartbeat-interval", caf::timespan{std::chrono::seconds(1)});
     // Nodes send each other few heartbeats.
     set("middleman.connection-timeout",
         caf::timespan{std::chrono::seconds(15)});
