@@ -211,7 +211,8 @@ void partition_host_state::publish() {
   auto report
     = replicas != nullptr ? replicas->report() : std::vector<replica_report>{};
   steps_->resolve(report);
-  signals.replace_replicas(worker.index, std::move(report));
+  signals.replace_replicas(worker.index, std::move(report),
+                           node_->wall_us() + 2 * report_period_ms * 1000);
 }
 
 void partition_host_state::report_repairs(const repair_news& news) {

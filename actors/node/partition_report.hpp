@@ -28,6 +28,9 @@ struct replica_report {
   uint64_t term = 0;
   uint64_t applied = 0;
   std::optional<core::member_index> leader;
+  /// The `wall_us` until which other nodes' reports may name the previous
+  /// leader.
+  uint64_t leader_new_until_us = 0;
   /// False until a snapshot has arrived.
   bool has_copy = false;
   bool is_reconfiguring = false;

@@ -9,6 +9,7 @@
 #include "covey/core/linearizable/settings_survey.hpp"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 namespace covey {
@@ -48,7 +49,19 @@ std::vector<replica_report> partition_signals::replicas() const {
 }
 
 void partition_signals::replace_replicas(uint32_t worker,
-                                         std::vector<replica_report> next) {
+                                         std::vector<replica_report> next,
+                                         uint64_t new_until_us) {
+  std::map<uint32_t, const replica_report*> by_space;
+  auto before = std::atomic_load(&hosts_.at(worker).replicas);
+  if (before)
+    for (const auto& x : *before)
+      by_space[x.space] = &x;
+  for (auto& x : next)
+    if (const auto* old = by_space[x.space];
+        old != nullptr && old->leader == x.leader)
+      x.leader_new_until_us = old->leader_new_until_us;
+    else if (x.term > 1) // The first leader has no predecessor.
+      x.leader_new_until_us = new_until_us;
   std::atomic_store(
     &hosts_.at(worker).replicas,
     std::make_shared<const std::vector<replica_report>>(std::move(next)));

@@ -72,7 +72,9 @@ public:
 
   /// The replicas of all hosts, ordered by keyspace and partition.
   std::vector<replica_report> replicas() const;
-  void replace_replicas(uint32_t worker, std::vector<replica_report> next);
+  /// A replica that names another leader than before gets `new_until_us`.
+  void replace_replicas(uint32_t worker, std::vector<replica_report> next,
+                        uint64_t new_until_us = 0);
 
   /// Whether any host has the instance in its `batch_router::stranded`.
   bool is_stranded(uint64_t instance) const;

@@ -265,8 +265,7 @@ void unblock_client(redis_host& host, const client_line& xs,
     std::move(done));
 }
 
-/// Whether a peer may know what this node's reply to `line` lacks. KILL by type
-/// or user stays on this node, so that operators can empty one node.
+/// Whether a peer may know what this node's reply to `line` lacks.
 bool concerns_peers(const client_line& line, const reply& own) {
   auto part = lower(line[1]);
   if (part == "list")
@@ -278,15 +277,17 @@ bool concerns_peers(const client_line& line, const reply& own) {
     if (auto name = lower(line[i]);
         name == "id" || name == "addr" || name == "laddr")
       names_client = true;
-  return names_client && !own.is_error() && own.number == 0;
+  return !own.is_error() && (!names_client || own.number == 0);
 }
 
 /// Ignores errors, with which nodes of earlier releases reply.
 void add_peer_reply(reply& total, reply x, size_t max_bytes) {
   if (x.what == reply::kind::verbatim && !total.is_error())
     total.text.append(x.text, std::min<size_t>(4, x.text.size()));
-  else if (x.what == reply::kind::status || x.number > 0)
+  else if (x.what == reply::kind::status)
     total = std::move(x);
+  else if (!x.is_error())
+    total.number += x.number;
   if (total.text.size() > max_bytes)
     total = reply::error(client_list_too_large);
 }

@@ -19,8 +19,27 @@ namespace {
 using core::member_index;
 using core::reply;
 
+uint16_t cluster_port_of(redis_host& host, member_index m) {
+  const auto& node = host.shared();
+  return m == host.self() ? node.cluster_port : node.cluster_ports.at(m).load();
+}
+
+/// Whether the map sends the client of `call` to the cluster ports.
+bool names_cluster_ports(const redis_call& call) {
+  auto& host = call.host;
+  if (!host.is_cluster())
+    return true;
+  auto members = redis_members(host);
+  return (call.client.is_on_cluster_port
+          || host.shared().advertises_cluster_ports)
+         && std::all_of(members.begin(), members.end(), [&host](auto m) {
+              return cluster_port_of(host, m) != 0;
+            });
+}
+
 std::vector<slot_run> runs_of(const redis_call& call) {
-  return slot_map(call.host, call.client);
+  auto runs = slot_map(call.host, call.client);
+  return names_cluster_ports(call) ? runs : with_one_master(runs);
 }
 
 void append(std::string& out, std::initializer_list<std::string_view> parts) {
@@ -40,11 +59,7 @@ reply with_zone(const redis_host& host, member_index m, reply fields) {
 
 /// The port at which the client of `call` should reach a member.
 uint16_t port_of(const redis_call& call, member_index m) {
-  const auto& node = call.host.shared();
-  uint16_t port = 0;
-  if (call.client.is_on_cluster_port || node.advertises_cluster_ports)
-    port = m == call.host.self() ? node.cluster_port
-                                 : node.cluster_ports.at(m).load();
+  uint16_t port = names_cluster_ports(call) ? cluster_port_of(call.host, m) : 0;
   return port != 0 ? port : call.host.redis_port(m);
 }
 

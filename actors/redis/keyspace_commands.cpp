@@ -30,6 +30,10 @@ constexpr const char* too_many_ordered_keys
   = "ERR too many keys for one reply: in an ordered keyspace, give a pattern "
     "that begins with a longer prefix, or use 'covey keys'";
 
+/// A cluster client would count or flush some keys twice, or not at all.
+constexpr const char* leader_changes
+  = "CLUSTERDOWN a partition is changing its leader; try again";
+
 /// Goes through slots, page by page.
 struct walk {
   walk(const redis_call& call, std::string keys_like)
@@ -189,6 +193,8 @@ void scan(redis_call& call) {
   core::key_scan_options options;
   if (auto error = options.parse(call.arguments); error.is_error())
     return call.done(std::move(error));
+  if (!are_own_slots_settled(call.host, call.client))
+    return call.done(reply::error(leader_changes));
   auto x = std::make_shared<walk>(call, std::move(options.pattern));
   if (options.cursor < 0
       || (options.cursor >= core::slot_count && !x->is_cache))
@@ -208,9 +214,15 @@ void scan(redis_call& call) {
   go_on(x);
 }
 
+/// Up to this size, KEYS reads a database with one partition at one instant. A
+/// larger one would hold up the partition's other requests.
+constexpr int64_t max_keys_read_at_once = 100'000;
+
 void keys(redis_call& call) {
+  if (!are_own_slots_settled(call.host, call.client))
+    return call.done(reply::error(leader_changes));
   auto x = std::make_shared<walk>(call, call.arguments[1]);
-  x->done = [done = std::move(call.done)](walk& w, const reply* error) {
+  x->done = [done = call.done](walk& w, const reply* error) {
     if (error != nullptr)
       done(*error);
     else if (w.keys.size() > most_keys)
@@ -218,7 +230,19 @@ void keys(redis_call& call) {
     else
       done(reply::array(std::move(w.keys)));
   };
-  go_on(x);
+  if (!x->keyspace.is_linearizable() || x->slots
+      || x->keyspace.keyspace()->has_slot_rules())
+    return go_on(x);
+  x->keyspace.call_partitions(
+    {"dbsize"}, false, [x, done = std::move(call.done)](const reply& size) {
+      if (size.is_error())
+        done(size);
+      else if (size.number > max_keys_read_at_once
+               || !x->keyspace.is_linearizable())
+        go_on(x);
+      else
+        x->keyspace.call_partitions({"keys", x->pattern}, false, done);
+    });
 }
 
 /// Returns false, and leaves `done` alone, if the database has no partitions.
@@ -228,7 +252,9 @@ bool run_on_partitions(redis_host& host, const redis_client& client,
   if (!keyspace.is_linearizable())
     return false;
   auto slots = own_slots(host, client);
-  if (slots && slots->none())
+  if (!are_own_slots_settled(host, client))
+    done(reply::error(leader_changes));
+  else if (slots && slots->none())
     done(writes ? reply::ok() : reply::integer(0));
   else
     keyspace.call_partitions({command}, writes, std::move(done), slots.get());

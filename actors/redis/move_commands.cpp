@@ -61,6 +61,10 @@ private:
   void found(client_answer& a) {
     if (a.code != errc::none) {
       fail(error_of(a.failure()));
+    } else if (a.values.empty() && copied_
+               && client_.database != there_.database
+               && destination().is_linearizable()) {
+      take_back();
     } else if (a.values.empty()) {
       // Somebody has deleted it since it was copied, or renamed it.
       call_.done(copied_ ? done_well_
@@ -74,6 +78,27 @@ private:
       seen_.written = a.written;
       copy(state_of(a));
     }
+  }
+
+  /// Another client has taken the source of a MOVE, and has come first.
+  void take_back() {
+    auto self = shared_from_this();
+    auto finish = [self](const reply& x) {
+      if (x.what == reply::kind::status)
+        self->call_.done(reply::integer(0));
+      else
+        self->fail(x.is_error() ? x
+                                : reply::error("other clients have changed the "
+                                               "key in both databases"));
+    };
+    destination().read(to(), [self, finish](client_answer& a) {
+      if (a.code != errc::none)
+        finish(error_of(a.failure()));
+      else if (a.values.empty() || state_of(a).value != self->source_.value)
+        finish(reply{});
+      else
+        self->destination().remove_unchanged(self->to(), a, finish);
+    });
   }
 
   void fail(const reply& error) const {

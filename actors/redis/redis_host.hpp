@@ -77,6 +77,8 @@ struct partition_roles {
   std::optional<core::member_index> leader;
   /// Empty until the replica has a copy.
   logged_voters voters;
+  /// Other nodes may still name the previous leader.
+  bool is_leader_new = false;
 };
 
 /// One worker of the port; tests use a fake. Only its own thread may call it.

@@ -196,6 +196,49 @@ std::vector<slot_run> slot_map(const redis_host& host,
   return result;
 }
 
+std::vector<slot_run> with_one_master(const std::vector<slot_run>& runs) {
+  std::map<member_index, uint32_t> slots;
+  for (const auto& run : runs) {
+    slots[run.home] += run.last - run.first + 1;
+    for (auto m : run.replicas)
+      slots[m];
+  }
+  auto master = std::max_element(slots.begin(), slots.end(),
+                                 [](const auto& x, const auto& y) {
+                                   return x.second < y.second;
+                                 });
+  if (master == slots.end())
+    return {};
+  slot_run all{0, core::slot_count - 1, master->first};
+  for (const auto& [m, count] : slots)
+    if (m != all.home)
+      all.replicas.push_back(m);
+  return {all};
+}
+
+bool are_own_slots_settled(const redis_host& host, const redis_client& client) {
+  auto id = host.keyspace_id_of(client.database);
+  if (!client.is_on_cluster_port || !has_leaders(host, id)
+      || host.view().members() == 1)
+    return true;
+  const auto& ks = *host.view().find_keyspace(id);
+  auto roles = host.roles(id);
+  core::partition_placement placement{host.view()};
+  for (const auto& partition : core::partition_ranges(ks)) {
+    auto own = roles.find(partition.id);
+    if (own == roles.end()) {
+      auto voters = placement.members(ks, partition.id).voters;
+      if (std::count(voters.begin(), voters.end(), host.self()) > 0)
+        return false;
+    } else if (const auto& leader = own->second.leader;
+               !leader || own->second.is_leader_new
+               || (*leader != host.self() && !host.is_up(*leader))) {
+      return false;
+    }
+  }
+  return true;
+}
+
 std::shared_ptr<const slot_set> own_slots(const redis_host& host,
                                           const redis_client& client) {
   auto scope = scope_of(host, client);

@@ -21,6 +21,14 @@ struct slot_run {
 std::vector<slot_run> slot_map(const redis_host& host,
                                const redis_client& client);
 
+/// For `redis.port`, where every node counts and lists all keys: the member
+/// with the most slots gets them all, and the others become its replicas.
+std::vector<slot_run> with_one_master(const std::vector<slot_run>& runs);
+
+/// False while the nodes may disagree about `own_slots`, because a partition
+/// has no leader or has just got another.
+bool are_own_slots_settled(const redis_host& host, const redis_client& client);
+
 /// The slots whose keys this node counts and lists for the client; null: all.
 /// The slot that the map gives to a member that leads nothing stays with its
 /// leader, so that all nodes agree.

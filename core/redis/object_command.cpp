@@ -20,7 +20,7 @@ object_reply_without_key(const std::vector<std::string>& line) {
        {"OBJECT <subcommand> [<key>]. Subcommands are:", "ENCODING <key>",
         "    Return the encoding that Redis would use for the value.",
         "FREQ <key>", "    Return an error, because uses are not reported.",
-        "IDLETIME <key>", "    Return 0, because uses are not reported.",
+        "IDLETIME <key>", "    Return an error, because uses are not reported.",
         "REFCOUNT <key>", "    Return 1.", "HELP", "    Print this help."})
     result.items.push_back(reply::status(text));
   return result;
@@ -30,7 +30,9 @@ reply object_usage(std::string_view subcommand) {
   if (subcommand == "freq")
     return reply::error("ERR An LFU maxmemory policy is not selected, access "
                         "frequency not tracked.");
-  return reply::integer(subcommand == "refcount" ? 1 : 0);
+  if (subcommand == "idletime")
+    return reply::error("ERR idle time not tracked.");
+  return reply::integer(1);
 }
 
 } // namespace covey::core

@@ -45,6 +45,7 @@ redis_node::roles(uint32_t keyspace) const {
       continue;
     auto& known = result[x.partition];
     known.leader = x.leader;
+    known.is_leader_new = node_->wall_us() < x.leader_new_until_us;
     if (x.has_copy)
       known.voters = {x.voter_count, std::move(x.voters)};
   }
