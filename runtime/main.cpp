@@ -10,6 +10,7 @@
 #include "covey/runtime/heap_offsets.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/runtime/node.hpp"
+#include "covey/runtime/startup/first_epoch.hpp"
 #include "covey/runtime/startup/settling.hpp"
 #include "covey/runtime/startup/spare_ports.hpp"
 #include "covey/runtime/startup/store_check.hpp"
@@ -186,7 +187,7 @@ int rejoin_or_idle(const covey::runtime::node_config& config,
 }
 
 /// What the process does once its node has stopped.
-enum class sequel : uint8_t { exit, restart, rejoin_or_idle };
+enum class sequel : uint8_t { exit, restart, found_again, rejoin_or_idle };
 
 /// Until a signal, or until the node is not to go on.
 sequel wait_for_end(const covey::runtime::node_config& config,
@@ -194,6 +195,7 @@ sequel wait_for_end(const covey::runtime::node_config& config,
                     covey::runtime::disk_repair& repair) {
   auto signals = awaited_signals();
   const timespec check_period{1, 0};
+  covey::runtime::founding_watch founding{config};
   for (;;) {
     auto signal = sigtimedwait(&signals, nullptr, &check_period);
     if (signal < 0) {
@@ -202,6 +204,8 @@ sequel wait_for_end(const covey::runtime::node_config& config,
       node.set_log_losses(covey::runtime::dropped_log_lines());
       if (errno == EAGAIN && repair.check(node))
         return sequel::restart;
+      if (founding.must_yield(node.take_stranger_seed()) && node.is_blank())
+        return sequel::found_again;
       continue;
     }
     if (signal == SIGHUP) {
@@ -308,12 +312,18 @@ int run(covey::runtime::node_config config, char** arguments) {
   if (!removed)
     let_next_signal_kill();
   auto clean = node->drain();
+  // A write may have arrived in the meantime.
+  if (then == sequel::found_again && !node->is_blank())
+    then = sequel::restart;
   stop_within(std::move(node),
               config.limits.drain_timeout * 3 + std::chrono::seconds{10});
   spdlog::info("node {} has stopped{}", config.node.name,
                clean ? ""
                      : ", but not cleanly: the next start will run recovery");
-  if (then == sequel::restart)
+  if (then == sequel::found_again
+      && !covey::runtime::start_from_other_first_epoch(config, error))
+    return fail(error);
+  if (then == sequel::restart || then == sequel::found_again)
     start_anew(arguments);
   return then == sequel::exit ? 0 : rejoin_or_idle(config, arguments);
 }

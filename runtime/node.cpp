@@ -602,6 +602,26 @@ uint64_t node::undelivered_writes() const {
   return result;
 }
 
+bool node::is_blank() const {
+  const auto& x = *impl_->context;
+  auto view = x.newest_view();
+  const auto& epoch = view->epoch();
+  for (core::member_index m = 0; m < view->members(); ++m)
+    if (m != x.self && x.cluster.peers[m].run != 0)
+      return false;
+  uint64_t puts = 0;
+  for (const auto& worker : x.worker.all)
+    puts += worker.counters.puts;
+  return core::is_configured(epoch.id)
+         && ((x.previous_run == 0 && puts == 0)
+             || std::all_of(epoch.keyspaces.begin(), epoch.keyspaces.end(),
+                            core::awaits_founding));
+}
+
+uint64_t node::take_stranger_seed() {
+  return impl_->context->cluster.stranger_seed.exchange(0);
+}
+
 node_config node::current_config() const {
   auto result = impl_->config;
   result.epoch = impl_->context->newest_view()->epoch();

@@ -55,6 +55,11 @@ public:
   void set_log_losses(const log_losses& x);
   /// The hints and repair marks for writes that other replicas have missed.
   uint64_t undelivered_writes() const;
+  /// Whether the node has never met a peer and has acknowledged no write.
+  bool is_blank() const;
+  /// The hash of the first epoch of a peer that was refused since the last call
+  /// because it was founded differently, or 0.
+  uint64_t take_stranger_seed();
   /// The configuration that the node was started with, but the newest epoch.
   node_config current_config() const;
 

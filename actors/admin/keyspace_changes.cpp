@@ -4,6 +4,7 @@
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/messages/epoch_frames.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -42,11 +43,30 @@ std::string why_not_closable(const core::placed_keyspace& ks,
   return {};
 }
 
+/// A new keyspace gets the defaults of a Redis database also if only the node's
+/// settings make it one.
+wire::KeyspaceRequest with_redis_policy(wire::KeyspaceRequest in,
+                                        const cluster_snapshot& cluster) {
+  auto databases
+    = core::served_keyspaces(cluster.view.epoch(), cluster.node.ports)
+        .databases;
+  if (in.alter() || !in.policy().empty())
+    return in;
+  auto served = in;
+  if (in.serves().empty()
+      && std::count(databases.begin(), databases.end(), in.name()) > 0)
+    served.set_serves("redis:0");
+  if (core::database_of_port(served.serves()))
+    in.set_policy(options_for_port(served)["policy"]);
+  return in;
+}
+
 } // namespace
 
 keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
                                         const cluster_snapshot& cluster) {
-  auto in = with_default_replication(request, cluster.view.epoch());
+  auto in = with_default_replication(with_redis_policy(request, cluster),
+                                     cluster.view.epoch());
   std::string error;
   auto change = in.cancel() ? cancel_of(in, cluster.view.epoch(), error)
                             : change_of(in, error);

@@ -153,6 +153,9 @@ struct cluster_signals {
   /// Some peer has accepted a session with this process.
   /// Written by: every peer link. The flag is never cleared.
   std::atomic<bool> was_linked{false};
+  /// The hash of the first epoch of a peer that was founded differently, or 0.
+  /// Written by: the supervisor and every peer link. The runtime clears it.
+  mutable std::atomic<uint64_t> stranger_seed{0};
   move_signals moves;
   caller_directory callers{std::make_shared<const core::access_policy>()};
   /// Only for comparison: tells without a lock whether a view is the newest.

@@ -23,6 +23,7 @@ std::string why_no_kin(const node_context& node, const std::string& history,
     return {};
   switch (core::compare(*ours, theirs)) {
     case core::kinship::stranger:
+      node.cluster.stranger_seed = theirs.seed;
       // Whoever calls has the wrong address.
       return who == dialling_side::peer
                ? "the connecting node was founded with different members or "

@@ -359,14 +359,14 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   input.draft.config.written_settings = input.draft.given;
   auto presets
     = split_at_commas(line.preset.empty() ? variables.preset : line.preset);
-  if (!presets.empty())
+  if (!presets.empty()) {
+    input.draft.keyspaces["default"];
     input.read_implied(preset_settings(presets));
+  }
   const auto& certs = line.certs.empty() ? variables.certs : line.certs;
   auto join = split_at_commas(line.join.empty() ? variables.join : line.join);
   if (readable && (!certs.empty() || !join.empty()))
     readable = input.read_implied(machine_settings(input.draft, certs, join));
-  if (is_single_node(input.draft.config))
-    input.read_implied(single_node_settings(presets));
   if (readable)
     input.finish(file);
   if (!input.errors.empty())

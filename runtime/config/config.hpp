@@ -94,6 +94,10 @@ struct node_config {
   /// without keyspaces, until `settle` (runtime/startup/settling.hpp) has found
   /// more.
   core::epoch epoch;
+  /// The configured first epoch with the other default for the keyspaces that a
+  /// Redis port could serve and that name no policy: siblings instead of
+  /// linearizable, or the reverse (runtime/startup/first_epoch.hpp).
+  std::optional<core::epoch> other_first_epoch;
   /// Members that the configuration lists, once `epoch` is another: where they
   /// are counts, who they are does not.
   std::vector<core::member> listed;

@@ -33,8 +33,10 @@ public:
     check_autoscale();
     check_redis();
     check_security();
-    if (lists_members)
+    if (lists_members) {
       add_keyspaces();
+      choose_redis_policy();
+    }
     check_memcached();
     check_dynamodb();
     check_combinations();
@@ -317,6 +319,44 @@ private:
         problem(std::move(error));
       config_.epoch.keyspaces.push_back(k);
     }
+  }
+
+  /// Whether a Redis port would serve the keyspace, and no setting chooses its
+  /// policy. Only leaderless keyspaces have levels and write quorums.
+  bool awaits_redis_policy(const core::keyspace& k) const {
+    const auto& databases = config_.redis.databases;
+    const core::keyspace plain;
+    auto is_database
+      = k.serves.empty()
+          ? std::count(databases.begin(), databases.end(), k.name) > 0
+          : core::database_of_port(k.serves).has_value();
+    return is_database
+           && draft_.given.count("keyspaces." + k.name + ".policy") == 0
+           && k.default_read.level == plain.default_read.level
+           && k.default_write.level == plain.default_write.level
+           && k.strict_puts == plain.strict_puts
+           && configured_ports(config_).memcached != k.name;
+  }
+
+  void choose_redis_policy() {
+    auto& epoch = config_.epoch;
+    auto other = epoch;
+    auto is_served = config_.redis.port != 0;
+    auto differs = false;
+    for (auto& k : other.keyspaces)
+      if (awaits_redis_policy(k)) {
+        k.policy = core::conflict_policy::linearizable;
+        is_served = is_served || !k.serves.empty();
+        differs = true;
+      }
+    if (!differs || !epoch_complete_ || !core::validate(other).empty())
+      return;
+    if (is_served)
+      std::swap(epoch, other);
+    for (const auto& k : epoch.keyspaces)
+      draft_.keyspaces[k.name].policy = k.policy;
+    if (core::validate(other).empty())
+      config_.other_first_epoch = std::move(other);
   }
 
   template <class T>

@@ -162,8 +162,10 @@ std::string annotated_config() {
       values += " Default: " + x.default_note + ".";
       value = to_string(x.example);
     }
+    // A copy of this file must not replace a derived default with the example.
+    const auto* comment = x.default_note.empty() || x.required ? "" : "; ";
     return "\n" + plain_paragraph(x.help, "; ") + plain_paragraph(values, "; ")
-           + x.key + " = " + value + "\n";
+           + comment + x.key + " = " + value + "\n";
   };
   return "; Every coveyd setting with its default. This file starts a single "
          "node.\n"

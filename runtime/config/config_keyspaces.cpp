@@ -53,6 +53,11 @@ void add_keyspace_knobs(std::vector<knob>& out) {
       k.default_note
         = "3, or the number of members if that is less; 1 for a cache";
     }
+    if (option.key == "policy") {
+      k.example = std::string{"linearizable"};
+      k.default_note = "`linearizable` if a Redis port serves the keyspace "
+                       "when it is created; otherwise `siblings`";
+    }
     k.store = [&option](config_draft& draft, const std::string& instance,
                         const knob_value& x) {
       return store_option(option, draft.keyspaces[instance], x);

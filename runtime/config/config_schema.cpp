@@ -38,6 +38,12 @@ knob required(const char* example, const std::string& without_file) {
   return setting;
 }
 
+knob derived(knob setting, int64_t example, const char* default_note) {
+  setting.example = example;
+  setting.default_note = default_note;
+  return setting;
+}
+
 knob live(knob setting) {
   setting.is_live = true;
   return setting;

@@ -60,8 +60,7 @@ void add_dynamodb_preset(bool is_combined, setting_map& out) {
 implied_settings preset_settings(const text_list& names) {
   const std::set<std::string> distinct{names.begin(), names.end()};
   auto is_combined = distinct.size() > 1;
-  setting_map out{{"redis.port", "0"},
-                  {"keyspaces.default.policy", "siblings"}};
+  setting_map out{{"redis.port", "0"}};
   if (is_combined)
     out["http.port"] = "7201";
   for (const auto& name : distinct)
@@ -84,28 +83,18 @@ bool is_single_node(const node_config& config) {
          && config.setting_sources.count("cluster.join") == 0;
 }
 
-implied_settings single_node_settings(const text_list& presets) {
-  implied_settings result;
-  // Table definitions that were written for production ask for encryption.
-  if (std::count(presets.begin(), presets.end(), "dynamodb") > 0)
-    result.values["dynamodb.encrypted-disks"] = "true";
-  return result;
-}
-
 void derive_cluster_port(const text_list& presets, node_config& config) {
   // Redis Cluster has its bus at an offset of 10,000.
   constexpr uint32_t offset = 11'000;
   auto& redis = config.redis;
-  const auto& written = config.written_settings;
-  if (written.count("redis.cluster-port") > 0) {
+  if (config.written_settings.count("redis.cluster-port") > 0) {
     config.advertises_cluster_port = redis.cluster_port != 0;
     return;
   }
-  // Elsewhere a firewall or a port mapping may keep the cluster clients of an
-  // older configuration from reaching a new port.
+  // Elsewhere a firewall or a port mapping may keep cluster clients from
+  // reaching a port that no setting names.
   config.advertises_cluster_port
-    = redis.cluster && written.count("redis.cluster") > 0
-      && is_loopback(listen_host(config.node, redis))
+    = redis.cluster && is_loopback(listen_host(config.node, redis))
       && redis.announce_address.empty() && redis.announce_port == 0;
   auto port = redis.port + offset;
   const std::set<uint32_t> taken{config.node.port, config.http.port,

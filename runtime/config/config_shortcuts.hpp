@@ -22,8 +22,6 @@ implied_settings preset_settings(const text_list& names);
 
 /// Whether no setting names other members.
 bool is_single_node(const node_config& config);
-/// What the presets add on such a node, which usually serves development.
-implied_settings single_node_settings(const text_list& presets);
 
 /// Sets `redis.cluster-port` unless a setting does, and decides who is sent
 /// there. Call it once all settings are read.

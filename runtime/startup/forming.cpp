@@ -2,6 +2,7 @@
 
 #include "covey/core/flow/backoff.hpp"
 #include "covey/runtime/startup/applicant.hpp"
+#include "covey/runtime/startup/first_epoch.hpp"
 #include "covey/runtime/startup/listening.hpp"
 #include "covey/runtime/startup/lobby.hpp"
 #include "covey/runtime/startup/survey.hpp"
@@ -27,7 +28,11 @@ public:
   formation(const node_config& config, const core::epoch& founders,
             storage::member_mark& mark, waiting_notice& notice)
     : config_(config), mark_(mark), notice_(notice), applicant_(config, mark),
-      founding_(founders, self(), mark.epoch.has_value()), lobby_(config) {}
+      founding_(founders, self(), mark.epoch.has_value(),
+                is_other_first_epoch_linearizable(config)
+                  ? config.other_first_epoch
+                  : std::nullopt),
+      lobby_(config) {}
 
   /// One survey and what follows from it. Nothing: try again later.
   std::optional<next_step> attempt(storage::failure& error) {

@@ -1,9 +1,12 @@
 #include "covey/runtime/startup/settling.hpp"
 
+#include "covey/core/cluster/changes/data_risks.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/flow/backoff.hpp"
 #include "covey/messages/network/tls_files.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/startup/applicant.hpp"
+#include "covey/runtime/startup/first_epoch.hpp"
 #include "covey/runtime/startup/forming.hpp"
 #include "covey/runtime/startup/listening.hpp"
 #include "covey/runtime/startup/waiting_notice.hpp"
@@ -15,6 +18,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <random>
 
@@ -61,6 +65,22 @@ next_step take_over(const storage::member_mark& mark, node_config& config,
   config.self = index;
   config.seed_hash = mark.seed_hash;
   return next_step::serve;
+}
+
+/// Uses the edited configuration of a cluster that has decided nothing.
+next_step follow_edits(const storage::member_mark& mark, node_config& config,
+                       storage::failure& error) {
+  config.seed_hash = mark.seed_hash;
+  // A cluster without a version is still being set up, and release 0.6.0 did
+  // not note edits.
+  if (mark.cluster_version <= core::oldest_cluster_version)
+    return next_step::serve;
+  auto why = core::why_edit_endangers_data(mark.epoch.value(), config.epoch);
+  if (why.empty())
+    return next_step::serve;
+  error = "the configuration does not match data directory "
+          + config.node.data_directory + ": " + why;
+  return next_step::fail;
 }
 
 /// Asks until the node is a member.
@@ -111,28 +131,34 @@ next_step apply(const node_config& config, storage::member_mark& mark,
   }
 }
 
+storage::member_mark mark_of_founder(const core::epoch& first,
+                                     core::member_index self) {
+  return {first.members[self].id, core::epoch_hash(first), first};
+}
+
 /// In a data directory that nothing was ever in.
-next_step begin(const node_config& config, const interruptible_wait& wait,
+next_step begin(node_config& config, const interruptible_wait& wait,
                 storage::failure& error) {
   const auto& directory = config.node.data_directory;
-  storage::member_mark mark;
   auto asks = !listed(config) || config.epoch.members.size() > 1;
   first_start start;
-  if (listed(config))
-    start = judge_first_start(ask_other_members(config), config.epoch.cluster,
+  if (listed(config)) {
+    auto replies = ask_other_members(config);
+    adopt_founding_policy(config, replies);
+    start = judge_first_start(replies, config.epoch.cluster,
                               config.epoch.members[config.self]);
+  }
   if (!start.refusal.empty()) {
     error = start.refusal;
     return next_step::fail;
   }
   if (listed(config) && !start.was_met) {
-    mark.id = config.epoch.members[config.self].id;
-    mark.seed_hash = core::epoch_hash(config.epoch);
-    mark.epoch = config.epoch;
-    if (!storage::write_member(directory, mark, error))
+    if (!storage::write_member(
+          directory, mark_of_founder(config.epoch, config.self), error))
       return next_step::fail;
     return asks ? next_step::restart : next_step::serve;
   }
+  storage::member_mark mark;
   mark.id = random_member_id();
   // Before anybody hears of the id: whoever asks again asks for the same.
   if (!storage::write_member(directory, mark, error))
@@ -143,9 +169,12 @@ next_step begin(const node_config& config, const interruptible_wait& wait,
 next_step identify(node_config& config, const interruptible_wait& wait,
                    storage::failure& error) {
   const auto& directory = config.node.data_directory;
+  auto mark = storage::read_member(directory, error);
+  if (mark ? mark->epoch.has_value() : !storage::is_unused(directory))
+    keep_founding_policy(config, mark ? &*mark->epoch : nullptr);
+  config.listed_keyspaces = first_epoch_of(config).keyspaces;
   if (listed(config))
     config.configured_hash = core::epoch_hash(config.epoch);
-  auto mark = storage::read_member(directory, error);
   if (!error.empty())
     return next_step::fail;
   // The list counts until the members have decided something.
@@ -154,9 +183,7 @@ next_step identify(node_config& config, const interruptible_wait& wait,
                    && mark->epoch->id == config.epoch.id
                    && !has_only_moved(*mark->epoch, config.epoch)
                : !storage::is_unused(directory))) {
-    if (mark)
-      config.seed_hash = mark->seed_hash;
-    return next_step::serve;
+    return mark ? follow_edits(*mark, config, error) : next_step::serve;
   }
   if (mark && mark->admitted())
     return take_over(*mark, config, error);
@@ -205,7 +232,6 @@ next_step settle(node_config& config, const interruptible_wait& wait,
     error = network::check(files, network::tls_role::node);
   if (!error.empty())
     return next_step::fail;
-  config.listed_keyspaces = config.founders.value_or(config.epoch).keyspaces;
   auto next
     = config.founders ? await_ports(config, wait, error) : next_step::serve;
   if (next == next_step::serve)
@@ -254,6 +280,26 @@ bool come_back(const node_config& config, const std::string& why,
                 "may hold writes that no other replica has",
                 config.node.name, why, kept);
   return true;
+}
+
+bool start_from_other_first_epoch(const node_config& config,
+                                  storage::failure& error) {
+  const auto& directory = config.node.data_directory;
+  auto lock = storage::directory_lock::acquire(directory, error);
+  // Unlike a deletion, the move leaves no partial store after a crash.
+  auto unused = lock
+                  ? storage::set_aside(directory, wall_us() / 1'000'000, error)
+                  : std::string{};
+  if (unused.empty())
+    return false;
+  std::error_code ignored;
+  std::filesystem::remove_all(unused, ignored);
+  spdlog::info("node {} has no data yet, and restarts with the keyspace policy "
+               "that the other members were founded with",
+               config.node.name);
+  return storage::write_member(
+    directory, mark_of_founder(config.other_first_epoch.value(), config.self),
+    error);
 }
 
 bool rejoin_after_removal(const node_config& config, storage::failure& error) {

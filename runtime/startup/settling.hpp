@@ -52,6 +52,11 @@ bool knows_no_members(const node_config& config);
 bool come_back(const node_config& config, const std::string& why,
                storage::failure& error);
 
+/// Replaces the data directory of a stopped node for which `node::is_blank`
+/// holds with one that starts from `config.other_first_epoch`.
+bool start_from_other_first_epoch(const node_config& config,
+                                  storage::failure& error);
+
 /// Like `come_back`, for a node that was removed before this process started.
 bool rejoin_after_removal(const node_config& config, storage::failure& error);
 

@@ -71,7 +71,8 @@ core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,
 
 void note_epoch(const node_config& config, uint64_t seed_hash,
                 const core::epoch& epoch) {
-  if (epoch.id == config.epoch.id)
+  // The first epoch changes with the configuration.
+  if (epoch.id == config.epoch.id && !core::is_configured(epoch.id))
     return;
   auto me = config.epoch.members[config.self].id;
   storage::failure error;

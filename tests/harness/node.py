@@ -9,7 +9,8 @@ import subprocess
 from tests.harness.programs import COVEYD, START_SECONDS, STOP_SECONDS, run_program, wait_until
 
 # Below the range from which the system gives ports to outgoing connections.
-PORTS = range(20000, 30000)
+# A Redis port implies a cluster port 11000 above it, which must stay below the ephemeral range.
+PORTS = range(12000, 21700)
 
 
 class PortPool:

@@ -4,9 +4,11 @@
 
 namespace covey::core {
 
-founding::founding(epoch founders, member self, bool knew_cluster)
-  : founders_(std::move(founders)), hash_(epoch_hash(founders_)),
-    self_(std::move(self)), knew_cluster_(knew_cluster) {}
+founding::founding(epoch founders, member self, bool knew_cluster,
+                   std::optional<epoch> preferred)
+  : founders_(std::move(founders)), preferred_(std::move(preferred)),
+    hash_(epoch_hash(founders_)), self_(std::move(self)),
+    knew_cluster_(knew_cluster) {}
 
 founding_step founding::decide(const std::vector<survey_answer>& answers) {
   using next = founding_step::kind;
@@ -26,6 +28,11 @@ founding_step founding::decide(const std::vector<survey_answer>& answers) {
   if (knew_cluster_)
     return {next::wait, "this node was a member of the cluster before, and no "
                         "other member is reachable"};
+  for (const auto& x : answers)
+    if (preferred_ && x.founding_hash == epoch_hash(*preferred_)) {
+      founders_ = *preferred_;
+      hash_ = x.founding_hash;
+    }
   nodes_by_name empty_nodes{{self_.name, self_}};
   if (auto obstacle = find_obstacle(answers, empty_nodes); !obstacle.empty())
     return {next::wait, "no member is reachable, and it is not certain that "

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -66,8 +67,10 @@ struct founding_step {
 class founding {
 public:
   /// `founders` is the configured first epoch, sorted by name. `knew_cluster`:
-  /// the node's disk records that a cluster exists.
-  founding(epoch founders, member self, bool knew_cluster);
+  /// the node's disk records that a cluster exists. `preferred` replaces
+  /// `founders` once another empty node is configured with that epoch.
+  founding(epoch founders, member self, bool knew_cluster,
+           std::optional<epoch> preferred = std::nullopt);
 
   founding_step decide(const std::vector<survey_answer>& answers);
 
@@ -88,6 +91,7 @@ private:
   founding_step found_with(const nodes_by_name& empty_nodes) const;
 
   epoch founders_;
+  std::optional<epoch> preferred_;
   uint64_t hash_;
   member self_;
   bool knew_cluster_;

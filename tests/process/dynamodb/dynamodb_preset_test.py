@@ -15,7 +15,6 @@ TABLE = {
     "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
     "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
     "BillingMode": "PAY_PER_REQUEST",
-    "SSESpecification": {"Enabled": True},
 }
 
 
@@ -54,18 +53,14 @@ class PresetTest(DynamoDBCase):
         moved.start()
         self.assertEqual(self.native_port(moved), 7101)
         table = self.connect(moved).call("DescribeTable", TableName="Secret")["Table"]
-        self.assertEqual(table["SSEDescription"]["Status"], "ENABLED")
+        self.assertNotIn("SSEDescription", table)
 
-    def test_only_a_single_node_accepts_encryption_by_default(self):
-        def is_declared(*flags):
-            outcome = run_program([COVEYD, "--preset=dynamodb", "--dump-config", *flags])
-            self.assertEqual(outcome.code, 0, outcome.err)
-            return b"encrypted-disks = true" in outcome.out
-
-        self.assertTrue(is_declared())
-        self.assertFalse(is_declared("--dynamodb.encrypted-disks=false"))
-        join = "--join=n1=127.0.0.1:7101,n2=127.0.0.1:7102"
-        self.assertFalse(is_declared("--node.name=n1", join))
+    def test_a_node_does_not_claim_encryption(self):
+        node = self.start(8000)
+        self.native_port(node)
+        encrypted = TABLE | {"SSESpecification": {"Enabled": True}}
+        with self.assertRaisesRegex(AssertionError, "encrypted-disks"):
+            self.connect(node).call("CreateTable", **encrypted)
 
 
 if __name__ == "__main__":

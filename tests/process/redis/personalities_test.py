@@ -499,7 +499,7 @@ class FailureTest(ProcessTest):
 
 
 class PortsTest(ProcessTest):
-    def test_the_preset_has_a_cluster_port_and_a_released_file_keeps_its_ports(self) -> None:
+    def test_the_preset_has_a_cluster_port_and_so_has_a_file_on_loopback(self) -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "node.conf"
         file.write_text('[node]\nname = "n1"\ndata-directory = "data"\n[redis]\nport = 7000\n')
         for options, port in [
@@ -509,19 +509,19 @@ class PortsTest(ProcessTest):
             ("--preset=redis --redis.cluster-port=0", 0),
             ("--preset=redis,memcached --memcached.port=17379", 0),
             ("--preset=memcached", 0),
-            (f"--config-file={file}", 0),
-            (f"--config-file={file} --redis.cluster=true", 18000),
-            (f"--config-file={file} --redis.cluster=true --redis.announce-port=7001", 0),
+            (f"--config-file={file}", 18000),
+            (f"--config-file={file} --redis.cluster=false", 0),
+            (f"--config-file={file} --redis.announce-port=7001", 0),
         ]:
             dumped = self.done(run_program([COVEYD, *options.split(), "--dump-config"]))
             self.assertIn(f"cluster-port = {port}", dumped.decode().splitlines(), options)
 
-    def test_only_a_configuration_that_asks_for_it_moves_cluster_clients(self) -> None:
+    def test_cluster_clients_are_sent_to_the_cluster_port_if_there_is_one(self) -> None:
         cluster = Cluster(1, {"default": {"policy": "linearizable", "replication": 1}})
         self.own(cluster)
         node, port = cluster["n1"], with_redis(cluster)["n1"]
         other = int(PORT_POOL.take())
-        for settings, named in ({}, port), ({"redis.cluster-port": other}, other):
+        for settings, named in ({"redis.cluster-port": 0}, port), ({"redis.cluster-port": other}, other):
             node.knobs |= settings
             cluster.start()
             with Connection(port) as client:
