@@ -32,7 +32,7 @@ PAUSE_SECONDS = 0.01
 
 
 def alter(cluster: Any, *options: str) -> None:
-    altered = cluster.covey("keyspace", "alter", "default", *options)
+    altered = cluster.covey("keyspace", "alter", "default", "--delete-data", *options)
     if altered.code != 0 and "already" not in altered.err:
         raise SystemExit(f"feed: {altered.err}")
 

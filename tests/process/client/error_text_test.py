@@ -69,7 +69,7 @@ class RefusalTest(ErrorTextCase):
 
     def test_a_keyspace_is_a_standby(self) -> None:
         standby = self.start_cluster(1, self.keyspaces)
-        self.done(standby.covey("keyspace", "alter", "default", "--standby", 1))
+        self.done(standby.covey("keyspace", "alter", "default", "--standby", 1, "--delete-data"))
         self.assert_recognized(standby.covey("get", "key"), "unavailable", "is a standby")
 
     def test_the_prefix_err_is_removed(self) -> None:

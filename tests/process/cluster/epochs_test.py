@@ -32,7 +32,8 @@ class EpochsTest(ProcessTest):
         self.assertEqual((done["decided"], done["epoch"]), (True, plan["epoch"]))
         self.wait_for_keyspace(cluster, "photos", ["n1", "n2", "n3"])
         self.done(cluster.covey("--keyspace", "photos", "put", "k", "v", via="n3"))
-        self.done(cluster.covey("keyspace", "alter", "photos", "--ttl-s", "86400", via="n2"))
+        change = "photos", "--ttl-s", "86400", "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change, via="n2"))
         cluster.kill_all()
         cluster.start()
         cluster.wait_until_whole()

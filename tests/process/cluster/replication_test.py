@@ -26,7 +26,8 @@ class ReplicationTest(ProcessTest):
 
     def alter(self, cluster: Any, replication: str, *options: str, via: str = "n1") -> Any:
         return cluster.covey(
-            "keyspace", "alter", "default", "--replication", replication, *options, via=via
+            "keyspace", "alter", "default", "--replication", replication,
+            "--delete-data", *options, via=via
         )
 
     def copies(self, cluster: Any) -> int:

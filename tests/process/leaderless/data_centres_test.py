@@ -39,6 +39,7 @@ class DataCentresTest(ProcessTest):
             lambda: "or omit it" in cluster.covey(*remove).err, PATIENCE, "n5 is down"
         )
         alter = ["keyspace", "alter", "default", "--replication", "dc1:2,dc2:2", "--no-wait"]
+        alter += ["--delete-data"]
         self.done(cluster.covey(*alter))
         # Nobody waits any more for what only it may know.
         self.done(cluster.covey("remove", "n5"))
@@ -116,7 +117,8 @@ class DataCentresTest(ProcessTest):
         cluster = self.start_two("dc1:3")
         self.write(cluster, 0, "n1 n2 n3")
         for replication in "dc1:3,dc2:3", "dc2:3":
-            self.done(cluster.covey("keyspace", "alter", "default", "--replication", replication))
+            change = "default", "--replication", replication, "--delete-data"
+            self.done(cluster.covey("keyspace", "alter", *change))
             # Every home has it from the moment on that the change is over.
             for name in "n4", "n5", "n6":
                 self.assertEqual(self.values_at_one(cluster, name), KEYS)

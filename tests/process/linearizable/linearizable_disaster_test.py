@@ -93,7 +93,7 @@ class DisasterTest(CounterTest):
         cluster[holder].kill()
         self.wait_until_down(holder, via)
         self.refused(cluster.covey(*empty, via=via), 3, "nothing was changed")
-        alter = "keyspace", "alter", "default", "--ttl-s", 60, "--timeout-ms", 2000
+        alter = "keyspace", "alter", "default", "--ttl-s", 60, "--timeout-ms", 2000, "--delete-data"
         for _ in "first attempt", "retry":
             self.refused(cluster.covey(*alter, via=via), 3)
         self.assertIn(b"keyspace default is emptied", self.succeed(*empty, "--force", via=via))

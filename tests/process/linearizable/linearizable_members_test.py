@@ -56,6 +56,7 @@ class MembersTest(CounterTest):
         self.start_load("n1 n2 n3")
         for replicas in 1, 3:
             alter = "keyspace", "alter", "wide", "--replication", replicas, "--together"
+            alter += ("--delete-data",)
             self.done(cluster.covey(*alter))
             self.assertEqual({len(x["voters"]) for x in self.wait_until_healthy()}, {replicas})
             self.wait_for_increments()

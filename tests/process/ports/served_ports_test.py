@@ -24,7 +24,7 @@ class ServedPortsTest(PresetCase):
         return self.cluster.covey("--timeout-ms", 30_000, "keyspace", *words)
 
     def add(self, name, *options):
-        self.done(self.keyspace("add", name, "--policy", "linearizable", *options))
+        self.done(self.keyspace("add", name, "--policy", "linearizable", "--delete-data", *options))
         self.wait_for_keyspace(name)
 
     def http(self, path):

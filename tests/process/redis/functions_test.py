@@ -128,7 +128,7 @@ class FunctionsTest(FunctionsCase):
         self.assertEqual(ours.run(["FCALL", "own", 0]), "-ERR Function not found")
 
     def test_every_node_and_partition_runs_the_last_acknowledged_version(self) -> None:
-        self.done(self.cluster.covey("keyspace", "alter", "sharded", "--ttl-s", 1))
+        self.done(self.cluster.covey("keyspace", "alter", "sharded", "--ttl-s", 1, "--delete-data"))
         clients = [self.connect(name, 1) for name in self.ports for _ in range(2)]
         for version in range(12):
             load = ["FUNCTION", "LOAD", "REPLACE", constant("f", version)]

@@ -84,7 +84,8 @@ class LiveSettingsTest(PresetCase):
 
     def test_the_audit_log_has_old_and_new_values(self):
         cluster = self.start_preset(**{"log.audit-file": "-"})
-        self.done(cluster.covey("keyspace", "alter", "default", "--ttl-s", 47, "--max-mb", 777))
+        change = "default", "--ttl-s", 47, "--max-mb", 777, "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change))
         self.done(cluster.covey("user", "add", "app", "--certificate", "--grant", "db1=read"))
         self.done(cluster.covey("user", "alter", "app", "--grant", "db1=write"))
         for rate in 5, 6:

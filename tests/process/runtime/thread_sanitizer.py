@@ -167,7 +167,7 @@ class Races(ProcessTest):
             self.addCleanup(subscriber.kill)
         self.load("n1", "n2", "n3")
         self.cluster["n3"].kill()
-        self.covey("keyspace", "alter", "lww", "--ttl-s", "1000")
+        self.covey("keyspace", "alter", "lww", "--ttl-s", "1000", "--delete-data")
         self.load("n1", "n2")
         self.cluster["n3"].knobs["runtime.workers"] = 2
         self.cluster["n3"].start()

@@ -79,7 +79,8 @@ class FullDiskTest(MergeableCase):
         self.assert_failing_writes_leave_nothing(cluster)
         self.assertEqual(client.pipeline("SREM set a", "HDEL hash f"), [1, 1])
         self.assertEqual([client.value("set"), client.value("hash")], [{"b"}, {"g": "2"}])
-        self.done(cluster.covey("keyspace", "alter", "default", "--replication", 2, via="n3"))
+        change = "default", "--replication", 2, "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change, via="n3"))
         self.wait(
             lambda: sum(cluster.statistic(x.name, "trees.records") for x in cluster) == 2 * 3,
             "each of the three keys is left on two nodes",

@@ -328,7 +328,7 @@ class RightsTest(ProcessTest):
                                 stdin=b"secret"))
         alter = [COVEY, "--node", cluster.addresses(), "--tls-ca", certificates.path("ca.crt"),
                  "--user", "shop", "--password-file", password, "keyspace", "alter", "shop"]
-        self.done(run_program([*alter, "--ttl-s", "60"]))
+        self.done(run_program([*alter, "--ttl-s", "60", "--delete-data"]))
         for option in "--max-mb", "--max-rate":
             self.refused(run_program([*alter, option, "0"]), REJECTED, "lacks the role")
         self.done(cluster.covey("keyspace", "empty", "shop", "--yes"))
