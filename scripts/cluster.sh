@@ -205,6 +205,8 @@ check_can_start() {
 
 start_all() {
   local node flags
+  # The logs can name keys.
+  umask 077
   mkdir -p "$run"
   # The nodes share the default of one node: a worker for every two cores.
   local workers=$(($(nproc) / 2 / ${#nodes[@]}))
