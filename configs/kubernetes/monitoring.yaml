@@ -503,8 +503,9 @@ spec:
           severity: ticket
       - alert: CoveyStreamTrimmed
         annotations:
-          action: A reader that is behind gets TrimmedDataAccessException. Raise dynamodb.stream-budget-mb
-            with 'covey settings', or the table's tags covey:stream-mb and covey:stream-retention-s.
+          action: A reader that is behind gets TrimmedDataAccessException. Add disk space,
+            or raise dynamodb.stream-budget-mb with 'covey settings', or the table's tags
+            covey:stream-mb and covey:stream-retention-s.
           runbook: docs/how-to/dynamodb.md#size-a-stream
           summary: The stream of {{ or $labels.table "a deleted table" }} in {{ $labels.keyspace
             }} has lost records before 24 hours

@@ -446,7 +446,7 @@ void find_in_tables(const wire::StatusReply& status, cluster_health& out) {
     out.findings.push_back(
       {severity::warning,
        "Streams trimmed before 24 hours: " + list_of_names(trimmed),
-       "A reader that is behind loses records. Raise "
+       "A reader that is behind loses records. Add disk space, or raise "
        "`dynamodb.stream-budget-mb`, or the limit in the table's tags.",
        "dynamodb.md#size-a-stream"});
 }
