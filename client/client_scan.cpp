@@ -116,6 +116,7 @@ void client::scan(const scan_cursor& from, const scan_options& options,
   for (const auto& key : options.only_keys)
     request.add_only_keys(key);
   request.set_element_spans(options.element_spans);
+  request.set_standby(options.request.standby);
   impl_->submit(std::move(request), options.request,
                 [from, options, done = std::move(done)](outcome& o) {
                   done(to_page(o, from, options));

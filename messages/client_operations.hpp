@@ -68,6 +68,8 @@ struct client_scan : page_read {
   std::shared_ptr<const scan_range> range{};
   std::shared_ptr<const std::vector<std::string>> only_keys{};
   core::shared_bytes element_spans{};
+  /// Of any policy: the token with which a follower reads a standby.
+  uint32_t standby = 0;
 };
 
 /// Reads the change feed, and only that of the operation's key if it has one.

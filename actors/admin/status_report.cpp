@@ -276,6 +276,13 @@ void report_backups(const node_context& node, wire::StatusReply& out) {
   points.set_deadline_ms(record->points().deadline_ms());
   points.set_location(record->points().location());
   points.set_stopped(record->points().stopped());
+  for (const auto& x : record->points().keyspaces()) {
+    auto& times = *points.add_keyspaces();
+    times.set_name(x.name());
+    times.set_newest_ms(x.newest_ms());
+  }
+  out.mutable_backup()->set_completed_us(record->completed_us());
+  out.mutable_backup()->set_began_ms(record->began_ms());
 }
 
 void report_triggers(const node_context& node, const core::epoch& epoch,

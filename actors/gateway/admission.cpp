@@ -116,6 +116,8 @@ std::string mark_refusal(const core::mark_request& x,
 uint32_t standby_token_of(const client_op& op, const core::keyspace& ks) {
   if (const auto* mark = op.find<client_mark>())
     return mark->request->writes ? mark->request->token : ks.standby;
+  if (const auto* scan = op.find<client_scan>())
+    return scan->standby;
   const auto* restore = op.find<client_restore>();
   return restore != nullptr ? restore->standby : 0;
 }

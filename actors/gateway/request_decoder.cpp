@@ -110,6 +110,7 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
       scan.only_keys = std::make_shared<const std::vector<std::string>>(
         keys.begin(), keys.end());
     scan.element_spans = std::move(*in.mutable_element_spans());
+    scan.standby = in.standby();
     out.body = std::move(scan);
   }
   decode_read(in, out);

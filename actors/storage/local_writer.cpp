@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/leaderless/mergeable/merge_write.hpp"
+#include "covey/core/leaderless/mergeable/standby_record.hpp"
 #include "covey/core/leaderless/records/request_memory.hpp"
 #include "covey/core/leaderless/records/restored.hpp"
 #include "covey/core/leaderless/repair/purge.hpp"
@@ -334,6 +335,10 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
   const auto& before = *base.record;
   if (metadata_.identity.is_behind(before.seen))
     return out.abort_for_lost_dots();
+  if (replaces(at, *incoming, before))
+    return replace(at, body,
+                   records_.version_of(at.key.bytes, base.bytes, before),
+                   before, std::move(*incoming), out);
   auto after = core::find_executed(before, body.request)
                  ? core::record{before}
                  : combine(at, body, before, std::move(*incoming));
@@ -359,14 +364,44 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
   return result;
 }
 
+bool local_writer::replaces(const located_op& at, const core::record& saved,
+                            const core::record& stored) {
+  return at.keyspace.standby != 0
+         && core::is_replacement(saved, stored, at.keyspace.emptied_us);
+}
+
+status local_writer::replace(const located_op& at, const local_write& body,
+                             const std::optional<stored_version>& old_version,
+                             const core::record& stored, core::record saved,
+                             write_outcome& out) {
+  auto after = core::replace_in_standby(
+    stored, std::move(saved), at.keyspace.policy, restore_timestamp(at));
+  if (!after)
+    return out.reject(refusal(at.op.id, errc::bad_message,
+                              "the standby has a later version of the key; "
+                              "check the clock of the follower"));
+  if (!has_memory_for(at, *after))
+    return out.reject(memory_error(at.op.id));
+  out.committed.dot = after->siblings.front().id;
+  out.committed.stamp = after->highest_stamp();
+  auto result = store(at, body, old_version, *after);
+  if (result == status::ok)
+    acknowledge_with(records_.take_encoded(), out);
+  return result;
+}
+
+uint64_t local_writer::restore_timestamp(const located_op& at) const {
+  return std::max(context_.node->date_us() - restore_backdating_us,
+                  lowest_timestamp(at))
+         + 1;
+}
+
 core::record local_writer::combine(const located_op& at,
                                    const replica_restore& body,
                                    const core::record& base,
                                    core::record&& incoming) {
   const auto& keyspace = at.keyspace;
-  auto stamp = std::max(context_.node->date_us() - restore_backdating_us,
-                        lowest_timestamp(at))
-               + 1;
+  auto stamp = restore_timestamp(at);
   if (base.empty()) {
     core::restamp(incoming, base, keyspace.policy, stamp);
     return std::move(incoming);
@@ -412,11 +447,15 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   }
   auto known = record.seen;
   known.join(body.observed);
-  if (core::is_restore(body.form))
-    if (auto saved = core::decode_record(body.payload.view()))
-      known.join(saved->seen);
+  auto saved = core::is_restore(body.form)
+                 ? core::decode_record(body.payload.view())
+                 : std::nullopt;
+  if (saved)
+    known.join(saved->seen);
   if (metadata_.identity.is_behind(known))
     return out.abort_for_lost_dots();
+  if (saved && replaces(at, *saved, record))
+    return replace(at, body, old_version, record, std::move(*saved), out);
   auto author = author_of(at, body, record);
   core::merge_settings settings;
   settings.limits.value_bytes = context_.config.max_value_bytes;

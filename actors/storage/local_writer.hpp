@@ -58,6 +58,15 @@ private:
   /// The record that results from restoring `incoming` over `base`.
   core::record combine(const located_op& at, const replica_restore& body,
                        const core::record& base, core::record&& incoming);
+  /// Whether `saved` is a follower's record that replaces `stored`.
+  static bool replaces(const located_op& at, const core::record& saved,
+                       const core::record& stored);
+  storage::status replace(const located_op& at, const local_write& body,
+                          const std::optional<stored_version>& old_version,
+                          const core::record& stored, core::record saved,
+                          write_outcome& out);
+  /// The lowest timestamp of a restored value.
+  uint64_t restore_timestamp(const located_op& at) const;
   /// Stores the record and the hints for absent replicas.
   storage::status store(const located_op& at, const local_write& body,
                         const std::optional<stored_version>& old_version,

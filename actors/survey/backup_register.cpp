@@ -75,6 +75,7 @@ wire::BackupRecord backup_register::changed_by(wire::BackupRecord x) const {
     result.set_keys(x.keys());
     result.set_bytes(x.bytes());
     result.set_incremental(x.incremental());
+    result.set_began_ms(x.began_ms());
     result.set_completed_us(node_->date_us());
   }
   result.set_version(std::max(node_->date_us(), last_.version() + 1));

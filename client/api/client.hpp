@@ -85,7 +85,7 @@ struct request_options {
   /// Puts only: the expiry time in milliseconds since 1970, which takes
   /// precedence over `time_to_live`.
   uint64_t expires_at_ms = 0;
-  /// Restores only: the keyspace's option `standby`.
+  /// Restores and scans only: the keyspace's option `standby`.
   uint32_t standby = 0;
 };
 
