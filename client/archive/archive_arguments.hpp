@@ -56,10 +56,10 @@ struct backup_arguments : common_arguments {
 
   /// Run as an archiver. The remaining members apply only to an archiver.
   bool follows = false;
-  /// The time between the points of a linearizable keyspace.
+  /// The shortest time between the points of a keyspace.
   uint64_t interval_s = 10;
-  /// The time between the scans of any other keyspace.
-  uint64_t scan_interval_s = 86'400;
+  /// The same for a leaderless keyspace, or 0 if --scan-every was not given.
+  uint64_t scan_interval_s = 0;
   /// How long points stay restorable, or 0 if --keep was not given.
   uint64_t keep_s = 0;
   /// All content is compared with the cluster within this time.

@@ -9,9 +9,10 @@ namespace covey::client {
 
 /// backup --follow. Returns after an interrupt.
 void run_archiver(const backup_arguments& opts, client& kv);
-/// backup, beside a running archiver: adds a point of each keyspace of
-/// `wanted`. The result has their files, and an ID that selects them.
-backup_manifest take_points_now(const backup_arguments& opts, client& kv,
+/// backup, in a location that has points: adds a point of each keyspace of
+/// `wanted`, and a description. The result has their files, and an ID that
+/// selects them.
+backup_manifest take_points_now(backup_arguments opts, client& kv,
                                 backup_manifest wanted);
 /// restore --follow and --promote.
 int run_standby(const restore_arguments& opts, client& kv);

@@ -6,6 +6,7 @@
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
+#include "covey/core/flow/scan_schedule.hpp"
 
 #include <algorithm>
 
@@ -126,6 +127,24 @@ void archive_context::choose_clock(int64_t cluster_lead_ms) {
 
 std::chrono::seconds archive_context::check_period() const {
   return std::chrono::seconds{std::min<uint64_t>(20 * opts.interval_s, 300)};
+}
+
+uint64_t archive_context::scan_period_ms(const std::string& keyspace,
+                                         uint64_t took_ms) {
+  std::lock_guard<std::mutex> guard{scans_mutex_};
+  scans_ms_[keyspace] = took_ms;
+  std::vector<uint64_t> all_ms;
+  all_ms.reserve(scans_ms_.size());
+  for (const auto& x : scans_ms_)
+    all_ms.push_back(x.second);
+  return core::scan_period_ms(
+    took_ms, std::move(all_ms),
+    1000 * std::max(opts.interval_s, opts.scan_interval_s));
+}
+
+void archive_context::forget_scans(const std::string& keyspace) {
+  std::lock_guard<std::mutex> guard{scans_mutex_};
+  scans_ms_.erase(keyspace);
 }
 
 uint64_t archive_context::now_ms() const {

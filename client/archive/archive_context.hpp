@@ -61,6 +61,10 @@ public:
   uint64_t earliest_now_ms() const;
   /// How often the archiver checks that its newest points can be restored.
   std::chrono::seconds check_period() const;
+  /// Notes how long the last scan of a leaderless keyspace took, and returns
+  /// the time from its start to that of the next one.
+  uint64_t scan_period_ms(const std::string& keyspace, uint64_t took_ms);
+  void forget_scans(const std::string& keyspace);
 
   const backup_arguments& opts;
   client& kv;
@@ -80,6 +84,8 @@ private:
   std::atomic<std::chrono::microseconds> offset_{};
   std::atomic<std::chrono::microseconds> earliest_offset_{};
   std::atomic<std::chrono::microseconds> chosen_at_{};
+  std::mutex scans_mutex_;
+  std::map<std::string, uint64_t> scans_ms_;
 };
 
 } // namespace covey::client

@@ -17,18 +17,12 @@ uint64_t archive_progress::current_ms(const backup_manifest& point) const {
   auto i = keyspaces.find(point.keyspaces.front().settings.name());
   return i != keyspaces.end() && i->second.number <= point.point.number
              && cluster_id == point.point.cluster_id
-           ? std::max(point.time_ms, i->second.current_ms)
-           : point.time_ms;
+           ? std::max(complete_ms(point), i->second.current_ms)
+           : complete_ms(point);
 }
 
 archive_progress read_progress(backup_location& location) {
-  std::string text;
-  try {
-    text = location.read_text(progress_object);
-  } catch (const tool_error& error) {
-    if (!error.is_data_loss())
-      throw;
-  }
+  auto text = location.read_text(progress_object);
   std::string_view rest = text;
   auto checksum = core::to_number<uint64_t>(core::take_until(rest, '\n'));
   archive_progress result;

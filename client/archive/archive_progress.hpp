@@ -8,6 +8,12 @@
 
 namespace covey::client {
 
+/// The point has all writes up to this time. A scan without a snapshot may also
+/// have later ones, up to the point's own time.
+inline uint64_t complete_ms(const backup_manifest& point) {
+  return point.point.began_ms != 0 ? point.point.began_ms : point.time_ms;
+}
+
 struct archive_progress {
   struct keyspace {
     /// The newest point that the archiver knows.

@@ -155,19 +155,20 @@ void archiver::announce() {
     std::lock_guard<std::mutex> guard{mutex_};
     out.set_oldest_ms(newest_ms != 0 ? oldest_ms_[name] : 0);
     out.set_newest_ms(newest_ms);
-    // The first point may take hours.
-    out.set_deadline_ms((newest_ms != 0 ? newest_ms : healthy_ms_)
-                        + 3 * interval_ms + point_grace_ms);
   };
   auto newest_ms = now_ms;
+  auto deadline_ms = UINT64_MAX;
   for (const auto& [name, x] : all) {
     auto state = x.points->state();
-    newest_ms = std::min(newest_ms, state.complete_ms);
-    if (!x.has_tables || next.location() == 0)
-      continue;
     auto& times = *next.add_keyspaces();
     times.set_name(name);
     set_times(times, name, state.complete_ms);
+    // The first point may take hours.
+    times.set_deadline_ms(
+      (state.complete_ms != 0 ? state.complete_ms : healthy_ms_) + interval_ms
+      + 2 * std::max(interval_ms, state.scan_period_ms) + point_grace_ms);
+    newest_ms = std::min(newest_ms, state.complete_ms);
+    deadline_ms = std::min(deadline_ms, times.deadline_ms());
     for (auto gap : state.gaps) {
       auto& out = *times.add_gaps();
       out.set_from_ms(gap.from_ms);
@@ -175,6 +176,9 @@ void archiver::announce() {
     }
   }
   set_times(next, {}, newest_ms);
+  // However rare the scans are, monitoring must notice that the archiver ends.
+  next.set_deadline_ms(
+    std::min(deadline_ms, now_ms + 3 * interval_ms + point_grace_ms));
   // Each announcement costs every node a write.
   if (now_ms - announced_ms_ < interval_ms && role_.is_confirmed()
       && next.oldest_ms() == announced_.oldest_ms()
@@ -243,8 +247,10 @@ void archiver::apply_retention(uint64_t keep_ms) {
         of_all = std::max(of_all, oldest.time_ms);
       else if (auto last = series.newest();
                last != 0 && followed.count(name) == 0
-               && series.read(last).time_ms < cutoff_ms)
+               && series.read(last).time_ms < cutoff_ms) {
+        context_.location.store().remove(leftover_snapshots::note_of(name));
         series.remove_before(last + 1);
+      }
     }
     std::lock_guard<std::mutex> guard{mutex_};
     oldest_ms_ = std::move(oldest_ms);

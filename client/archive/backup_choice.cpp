@@ -136,6 +136,9 @@ chosen_backup point_selection::at(uint64_t time_ms,
   auto last = description_at(time_ms);
   if (last.point.number == 0)
     return {};
+  // This is the ID that `covey backup` has printed, however long it took.
+  auto is_manual_backup = last.point.is_manual && last.time_ms == time_ms;
+  auto described_ms = last.time_ms;
   chosen_backup result;
   const auto& added = last.point.new_keyspaces;
   for (auto& ks : std::exchange(last.keyspaces, {})) {
@@ -144,6 +147,10 @@ chosen_backup point_selection::at(uint64_t time_ms,
       continue;
     auto chain = chain_at({location_, name}, time_ms);
     if (chain.empty() && std::count(added.begin(), added.end(), name) != 0) {
+      if (gap.empty() && described_ms != 0 && time_ms != UINT64_MAX
+          && time_ms
+               > described_ms + grace_of_interval_ms(last.point.interval_s))
+        gap = "keyspace " + name + " had no point yet at " + time_text(time_ms);
       print_warning(
         "restore", "keyspace " + name
                      + " is left out, because it was new and had no point yet");
@@ -164,10 +171,12 @@ chosen_backup point_selection::at(uint64_t time_ms,
                                 : saved.settings,
                               saved.keys,
                               {}});
-    last.time_ms
-      = std::max(last.time_ms, result.times[name] = chain.back().time_ms);
+    result.times[name] = complete_ms(chain.back());
+    last.time_ms = std::max(last.time_ms, chain.back().time_ms);
     result.chain.insert(result.chain.end(), chain.begin(), chain.end());
   }
+  if (is_manual_backup)
+    gap.clear();
   last.id
     = point_number_in(choice_.at) != 0 ? choice_.at : time_text(last.time_ms);
   result.chain.push_back(std::move(last));
@@ -216,7 +225,7 @@ chosen_backup backup_between(backup_location& location,
     auto end_ms = std::max(whole.chain.back().time_ms, start_of_backup(*id));
     for (const auto& ks : whole.chain.back().keyspaces)
       if (!choice.at.empty() || from_ms != 0)
-        whole.times[ks.settings.name()] = end_ms;
+        whole.times[ks.settings.name()] = start_of_backup(*id);
     if (end_ms <= time_ms)
       return whole;
   }

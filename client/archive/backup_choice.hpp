@@ -14,7 +14,8 @@ struct chosen_backup {
   backup_chain chain;
   /// With --skip-damaged: why some backups of the chain are missing.
   std::string damage{};
-  /// The time of each keyspace, if that was chosen by a time or has points.
+  /// The time up to which each keyspace has all writes, if the backup was
+  /// chosen by a time or the location has points.
   std::map<std::string, uint64_t> times{};
 };
 

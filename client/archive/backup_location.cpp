@@ -109,8 +109,14 @@ void backup_location::write(const std::string& name, const backup_manifest& x) {
 }
 
 std::string backup_location::read_text(const std::string& name) {
-  return decrypted(store_->read(name, 0, max_manifest_bytes),
-                   store_->path_of(name));
+  try {
+    return decrypted(store_->read(name, 0, max_manifest_bytes),
+                     store_->path_of(name));
+  } catch (const tool_error& error) {
+    if (!error.is_data_loss())
+      throw;
+    return {};
+  }
 }
 
 void backup_location::write_text(const std::string& name,

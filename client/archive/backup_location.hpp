@@ -28,7 +28,8 @@ public:
   /// Never replaces a manifest.
   void write(const std::string& name, const backup_manifest& x);
 
-  /// For a small object that is not a manifest, and is replaced often.
+  /// For a small object that is not a manifest, and is replaced often. Its text
+  /// is empty if it is missing or damaged.
   std::string read_text(const std::string& name);
   void write_text(const std::string& name, const std::string& text);
 

@@ -13,9 +13,9 @@ constexpr uint64_t default_keep_s = uint64_t{35} * 24 * 3600;
 bool has_same_content(const backup_manifest& x, const backup_manifest& y) {
   auto fields = [](const backup_manifest& m) {
     const auto& p = m.point;
-    return std::tie(m.description.text, m.description.secrets, m.is_checked,
-                    p.keep_s, p.interval_s, p.cluster_id, p.new_keyspaces,
-                    p.is_secondary);
+    return std::tie(m.description.text, m.description.secrets,
+                    m.description.retired, m.is_checked, p.keep_s, p.interval_s,
+                    p.cluster_id, p.new_keyspaces, p.is_secondary);
   };
   return fields(x) == fields(y);
 }
@@ -74,6 +74,10 @@ void description_recorder::record(
     return;
   described_epoch_ = 0;
   add_description(opts_, context_.kv, status, next);
+  point.is_manual = !opts_.follows;
+  // A last backup without the key must not cost the standby all its logins.
+  if (point.is_manual && opts_.secrets_key.empty())
+    next.description.secrets = newest_.description.secrets;
   point.cluster_id = status.cluster_id();
   point.interval_s = opts_.interval_s;
   point.keep_s = opts_.keep_s != 0 ? opts_.keep_s
@@ -86,10 +90,18 @@ void description_recorder::record(
   point.run = has_gone_back ? point.number : old.run;
   next.time_ms = has_gone_back ? now_ms : std::max(now_ms, newest_.time_ms + 1);
   // Most epochs only move or split partitions.
-  if (is_lost_ || has_gone_back || opts_.keyspace_given
+  if (is_lost_ || has_gone_back || opts_.keyspace_given || point.is_manual
       || !has_same_content(next, newest_)) {
     context_.check_location();
-    series_.write(next, point_form::original);
+    try {
+      series_.write(next, point_form::original);
+    } catch (const tool_error& error) {
+      // `covey backup` has taken the number. The next call continues from that.
+      if (error.cause == tool_error::kind::conflict && opts_.follows
+          && series_.read(point.number).point.is_manual)
+        return;
+      throw;
+    }
     newest_ = next;
     is_lost_ = false;
     context_.expect_cluster(point.cluster_id);

@@ -14,7 +14,8 @@ public:
   /// Reads the newest description at the start, after a failure, and from time
   /// to time. Throws if the location belongs to another cluster.
   void load();
-  /// Adds a description if the stored one is outdated, missing or damaged.
+  /// Adds a description if the stored one is outdated, missing or damaged, and
+  /// always for `covey backup`.
   /// `has_point` tells whether a keyspace has one.
   void record(const wire::StatusReply& status, bool is_secondary,
               const std::function<bool(const std::string&)>& has_point);

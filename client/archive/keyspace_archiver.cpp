@@ -62,17 +62,15 @@ void keyspace_archiver::publish_state() {
   next.point_ms = newest.time_ms;
   next.current_ms = taker_.current_ms();
   next.has_lost_points = taker_.has_lost_points();
+  next.scan_period_ms = taker_.scan_period_ms();
   // A time in the future is that of a wrong clock.
-  auto complete_ms = [now_ms](uint64_t time_ms) {
+  auto plausible_ms = [now_ms](uint64_t time_ms) {
     return time_ms <= now_ms + point_grace_ms ? std::min(time_ms, now_ms) : 0;
   };
   next.complete_ms
-    = std::max(complete_ms(next.complete_ms), complete_ms(next.current_ms));
+    = std::max(plausible_ms(next.complete_ms), plausible_ms(next.current_ms));
   if (!newest.keyspaces.empty()) {
     const auto& settings = newest.keyspaces.front().settings;
-    // The next scan of a leaderless keyspace may take as long as its interval.
-    if (!is_linearizable(settings))
-      next.complete_ms = newest.time_ms + 2000 * context_.opts.scan_interval_s;
     auto has_news = gaps_up_to_ + 1 != next.number || gap_before(newest)
                     || newest.point.run == next.number
                     || newest.point.doubted_before == next.number;
@@ -130,6 +128,11 @@ void keyspace_archiver::run() {
                                 interval_per_cut_time * taker_.cut_ms());
     pause_ms = std::max(interval_ms - std::min(interval_ms, took_ms),
                         std::min(interval_ms / 2, max_rest_ms));
+    if (auto x = state(); x.scan_period_ms != 0) {
+      auto due_ms = x.current_ms + x.scan_period_ms;
+      pause_ms = std::min(interval_ms,
+                          1 + due_ms - std::min(due_ms, context_.now_ms()));
+    }
   }
 }
 

@@ -16,11 +16,12 @@ public:
     /// Of the newest point; 0 before the first.
     uint64_t number = 0;
     uint64_t point_ms = 0;
-    /// The archive has all writes up to this time that it is meant to have.
+    /// The archive has all writes up to this time.
     uint64_t complete_ms = 0;
     /// As in `point_taker`.
     uint64_t current_ms = 0;
     bool has_lost_points = false;
+    uint64_t scan_period_ms = 0;
     /// Only of a keyspace that can have tables. The newest first.
     std::vector<time_gap> gaps{};
   };

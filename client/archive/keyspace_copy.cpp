@@ -35,6 +35,16 @@ bool is_same(const std::string& x, const std::string& y) {
                        b->siblings.begin(), b->siblings.end(), has_same_value);
 }
 
+bool never_expires(const std::string& encoded) {
+  auto record = core::decode_record(encoded);
+  return record
+         && std::none_of(record->siblings.begin(), record->siblings.end(),
+                         [](const core::sibling& x) {
+                           return x.expires_at_ms != 0
+                                  || x.entry == core::entry_kind::expiry;
+                         });
+}
+
 /// Takes the current rows in their order, and writes those that are new,
 /// changed or deleted.
 class row_difference {
@@ -210,6 +220,8 @@ std::vector<backup_part> keyspace_copy::copy(task x, size_t number,
     for (const auto& row : rows) {
       bytes += row.key.size() + row.record.size();
       keys_ += row.begins_key() && !row.record.empty() ? 1 : 0;
+      if (from_.snapshots == nullptr && never_expires(row.record))
+        ++lasting_keys_;
       key_bytes = row.record.size() + (row.begins_key() ? 0 : key_bytes);
       if (key_bytes > largest.first)
         largest = {key_bytes, row.key};

@@ -62,6 +62,11 @@ public:
   uint64_t bytes_read() const {
     return bytes_;
   }
+  /// Of the keys of a leaderless keyspace that were read, those that never
+  /// expire.
+  uint64_t lasting_keys() const {
+    return lasting_keys_;
+  }
   /// The size and name of the largest key that was read.
   const std::pair<uint64_t, std::string>& largest_key() const {
     return largest_;
@@ -87,6 +92,7 @@ private:
   bool is_point_;
   size_t started_tasks_ = 0;
   std::atomic<uint64_t> keys_{0};
+  std::atomic<uint64_t> lasting_keys_{0};
   std::atomic<uint64_t> bytes_{0};
   std::atomic<bool> has_failed_{false};
   std::mutex mutex_;

@@ -137,6 +137,7 @@ void point_checker::note_point(const backup_manifest& point,
     compared_.comparing = point.point.number;
     compared_.comparing_ms = point.time_ms;
   }
+  compared_snapshot_ = snapshot->id();
   comparison_.emplace(context_.kv, how_, context_.comparison_rate, series_,
                       point, std::move(snapshot));
 }

@@ -50,6 +50,10 @@ public:
   /// one, and is kept if a comparison is due.
   void note_point(const backup_manifest& point,
                   std::unique_ptr<partition_snapshots> snapshot);
+  /// The ID of the snapshot that a comparison has kept, or 0.
+  uint64_t kept_snapshot() const {
+    return comparison_ ? compared_snapshot_ : 0;
+  }
 
 private:
   using clock = std::chrono::steady_clock;
@@ -63,6 +67,7 @@ private:
   repair repair_ = repair::none;
   clock::time_point chain_checked_{};
   std::optional<content_comparison> comparison_;
+  uint64_t compared_snapshot_ = 0;
   /// The point of the last comparison, with its outcome once that has ended.
   backup_point compared_;
   /// `compared_` has an outcome that no stored point has.

@@ -149,7 +149,7 @@ void point_series::check_files(const backup_chain& chain) const {
     }
 }
 
-void point_series::write(backup_manifest& x, point_form form,
+bool point_series::write(backup_manifest& x, point_form form,
                          const file_writer& write_files) const {
   x.id = id_of(x.point.number, form);
   x.folder = folder_of(x.point.number, form);
@@ -158,10 +158,15 @@ void point_series::write(backup_manifest& x, point_form form,
               + network::generate_password().substr(0, 12);
   auto may_be_stored = false;
   try {
-    if (write_files)
-      x.keyspaces = {write_files(location_.target(x, x.folder, stem))};
+    if (write_files) {
+      auto written = write_files(location_.target(x, x.folder, stem));
+      if (!written)
+        return false;
+      x.keyspaces = {std::move(*written)};
+    }
     may_be_stored = true;
     location_.write(x.id + ".json", x);
+    return true;
   } catch (const tool_error& error) {
     try {
       if (!may_be_stored || error.cause == tool_error::kind::conflict)

@@ -59,10 +59,12 @@ public:
   void check_files(const backup_chain& chain) const;
 
   /// Writes the files of the manifest's keyspace, and returns their list.
-  using file_writer = std::function<backup_keyspace(const part_target&)>;
-  /// Stores `x`, which has its number. A failure leaves no point, or a valid
-  /// one.
-  void write(backup_manifest& x, point_form form,
+  /// Nothing means that it has written none, and that no point is needed.
+  using file_writer
+    = std::function<std::optional<backup_keyspace>(const part_target&)>;
+  /// Stores `x`, which has its number, and returns true unless `write_files`
+  /// declines. A failure leaves no point, or a valid one.
+  bool write(backup_manifest& x, point_form form,
              const file_writer& write_files = {}) const;
   void remove_before(uint64_t number) const;
 

@@ -26,9 +26,14 @@ using repair = point_checker::repair;
 
 point_taker::point_taker(archive_context& context, const std::string& keyspace)
   : context_(context), how_(backup_requests(context.opts, keyspace)),
-    series_(context.location, keyspace), checker_(context, how_, series_) {
+    series_(context.location, keyspace), leftovers_(context, keyspace),
+    checker_(context, how_, series_) {
   if (context.opts.full)
     checker_.start_new_chain();
+}
+
+point_taker::~point_taker() {
+  context_.forget_scans(how_.keyspace);
 }
 
 void point_taker::load() {
@@ -59,6 +64,8 @@ void point_taker::load() {
     current_ms_ = 0;
   else if (found.time_ms != newest_.time_ms)
     current_ms_ = progress.current_ms(found);
+  if (scan_ms_ == 0)
+    scan_ms_ = found.time_ms - complete_ms(found);
   newest_ = found;
   newest_.point.number = number;
   checker_.check_chain(number);
@@ -110,10 +117,8 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
   const auto& opts = context_.opts;
   point.cluster_id = status.cluster_id();
   point.is_manual = !opts.follows;
-  if (opts.follows || point.grace_ms == 0)
-    point.grace_ms = gap_margin_ms
-                     + (is_linearizable(*ks) ? 3000 * opts.interval_s
-                                             : 2000 * opts.scan_interval_s);
+  point.grace_ms = grace_of_interval_ms(opts.interval_s);
+  point.began_ms = point.lasting_keys = 0;
   if (gap_before(newest_))
     point.last_gap = newest_.point.number;
   return result;
@@ -121,9 +126,14 @@ backup_manifest point_taker::next_point(const wire::StatusReply& status) const {
 
 void point_taker::set_time(backup_manifest& next, uint64_t time_ms) const {
   auto& point = next.point;
+  // Before 0.7.0, a scan was stored with a grace of days.
+  auto grace_ms = is_linearizable(next.keyspaces.front().settings)
+                    ? newest_.point.grace_ms
+                    : std::min(newest_.point.grace_ms, point.grace_ms);
   point.gap_from_ms = !newest_.is_checked ? 0
-                      : has_lost_points_  ? newest_.time_ms
-                                         : current_ms_ + newest_.point.grace_ms;
+                      : has_lost_points_
+                        ? newest_.time_ms
+                        : std::max(newest_.time_ms, current_ms_ + grace_ms);
   // A restore searches each run of points by time.
   auto known_ms = std::max(newest_.time_ms, current_ms_);
   if (time_ms + gap_margin_ms < known_ms)
@@ -146,8 +156,9 @@ point_taker::changes_after(const backup_manifest& point) const {
     point.point.cursor);
 }
 
-uint64_t point_taker::next_snapshot() const {
-  return core::hash64(series_.store().path_of(newest_.id), newest_.time_ms) | 1;
+uint64_t point_taker::snapshot_after(uint64_t number, uint64_t time_ms) const {
+  return core::hash64(how_.keyspace + ' ' + std::to_string(number), time_ms)
+         | 1;
 }
 
 backup_keyspace point_taker::scan(keyspace_copy& copy,
@@ -197,27 +208,30 @@ backup_keyspace point_taker::read_changes(keyspace_copy& copy,
   return result;
 }
 
-void point_taker::store(backup_manifest& next,
+bool point_taker::store(backup_manifest& next,
                         const point_series::file_writer& write_files) {
   read_ = {};
   context_.check_location();
   // Reading the keys may take long.
   auto write_and_check = [&](const part_target& to) {
     auto result = write_files(to);
-    if (context_.now_ms() > next.time_ms + gap_margin_ms
-        || next.point.cursor.empty())
+    if (result
+        && (context_.now_ms() > next.time_ms + gap_margin_ms
+            || next.point.cursor.empty()))
       context_.check_location();
     return result;
   };
-  series_.write(next, point_form::original,
-                write_files ? write_and_check : point_series::file_writer{});
+  if (!series_.write(next, point_form::original,
+                     write_files ? write_and_check
+                                 : point_series::file_writer{}))
+    return false;
   newest_ = next;
-  current_ms_ = next.time_ms;
+  current_ms_ = complete_ms(next);
   has_lost_points_ = false;
   is_snapshot_unused_ = true;
   const auto& ks = next.keyspaces.front();
   if (!context_.opts.follows)
-    return;
+    return true;
   if (context_.opts.json)
     print(json_text({{"keyspace", how_.keyspace},
                      {"point", next.point.number},
@@ -231,15 +245,20 @@ void point_taker::store(backup_manifest& next,
     print(time_text(next.time_ms) + ' ' + how_.keyspace + ": "
           + std::to_string(ks.keys) + " keys, " + std::to_string(read_.keys)
           + " read, " + show_bytes(ks.bytes()) + " written\n");
+  return true;
 }
 
 std::unique_ptr<partition_snapshots> point_taker::pin(backup_manifest& next,
                                                       changed_keys& changes) {
+  auto follows = context_.opts.follows;
+  // The next archiver can compute this ID, which therefore needs no note.
+  auto id = std::exchange(is_snapshot_unused_, false) && follows
+              ? snapshot_after(newest_.point.number, newest_.time_ms)
+              : 0;
   auto result = std::make_unique<partition_snapshots>(
-    context_.kv, how_, next.keyspaces.front().settings,
-    std::exchange(is_snapshot_unused_, false) && context_.opts.follows
-      ? next_snapshot()
-      : 0);
+    context_.kv, how_, next.keyspaces.front().settings, id);
+  if (id == 0 && follows)
+    leftovers_.save({result->id(), checker_.kept_snapshot()});
   result->on_failed_release([this](uint64_t id) {
     leftovers_.add(id);
   });
@@ -260,16 +279,33 @@ std::unique_ptr<partition_snapshots> point_taker::pin(backup_manifest& next,
   return result;
 }
 
+bool point_taker::is_redundant(const backup_manifest& next) const {
+  return next.time_ms < newest_.time_ms + idle_point_period_ms
+         && is_snapshot_unused_ && !gap_before(next)
+         && next.point.run == newest_.point.run;
+}
+
+void point_taker::release_leftovers(const wire::KeyspaceStatus& settings) {
+  if (!context_.opts.follows)
+    return;
+  // An earlier archiver may have been killed before or after it stored a point.
+  if (const auto& point = newest_.point; !has_recalled_snapshots_) {
+    leftovers_.recall();
+    leftovers_.add(snapshot_after(point.number, newest_.time_ms));
+    if (point.base != 0)
+      leftovers_.add(snapshot_after(point.base, point.base_ms));
+    has_recalled_snapshots_ = true;
+  }
+  // A point without changes takes no snapshot, so an error does not stop it.
+  leftovers_.release(how_, settings, leftover_snapshots::effort::one_attempt);
+  leftovers_.save({checker_.kept_snapshot()});
+}
+
 void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
   const auto settings = next.keyspaces.front().settings;
   if (!settings.has_feed())
     turn_feed_on();
-  // A killed archiver's snapshot would delay splits for minutes.
-  if (!is_snapshot_unused_ && next.point.base != 0 && context_.opts.follows)
-    leftovers_.add(next_snapshot());
-  // A point without changes takes no snapshot, so an error does not stop it.
-  leftovers_.release(context_.kv, how_, settings,
-                     leftover_snapshots::effort::one_attempt);
+  release_leftovers(settings);
   auto start_ms = context_.now_ms();
   // Most of the feed is read before the snapshot, which makes writes dearer.
   auto changes = std::move(early_changes_);
@@ -280,15 +316,14 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
       && !is_forced) {
     set_time(next, start_ms);
     next.point.cursor = changes->cursor();
-    if (start_ms < newest_.time_ms + idle_point_period_ms && is_snapshot_unused_
-        && !gap_before(next) && next.point.run == newest_.point.run)
+    if (is_redundant(next))
       current_ms_ = std::max(current_ms_, start_ms);
     else
       store(next, {});
     return;
   }
   // Otherwise, failed attempts could use up the limit of snapshots.
-  checked(leftovers_.release(context_.kv, how_, settings,
+  checked(leftovers_.release(how_, settings,
                              leftover_snapshots::effort::with_retries));
   auto snapshot = pin(next, *changes);
   auto counted = snapshot->keys();
@@ -322,32 +357,74 @@ void point_taker::take_linearizable(backup_manifest& next, bool is_forced) {
   }
   early_changes_ = drain.finish();
   checker_.note_point(newest_, std::move(snapshot));
+  if (context_.opts.follows)
+    leftovers_.save({checker_.kept_snapshot()});
+}
+
+uint64_t point_taker::scan_period_ms() const {
+  return newest_.keyspaces.empty()
+             || is_linearizable(newest_.keyspaces.front().settings)
+           ? 0
+           : context_.scan_period_ms(how_.keyspace, scan_ms_);
+}
+
+bool point_taker::is_scan_due() const {
+  auto now_ms = context_.now_ms();
+  return now_ms >= current_ms_ + scan_period_ms()
+         || now_ms + gap_margin_ms < current_ms_;
+}
+
+void point_taker::take_by_scan(backup_manifest& next, bool is_forced) {
+  using namespace std::chrono;
+  const auto settings = next.keyspaces.front().settings;
+  auto& point = next.point;
+  point.cursor.clear();
+  auto snapshots
+    = is_linearizable(settings)
+        ? std::make_unique<partition_snapshots>(context_.kv, how_, settings)
+        : nullptr;
+  auto start = steady_clock::now();
+  auto write_changes
+    = [&](const part_target& to) -> std::optional<backup_keyspace> {
+    auto start_ms = context_.now_ms();
+    keyspace_copy copy{
+      {context_.kv, how_, settings, snapshots.get(), context_.rate}, to, true};
+    auto result = scan(copy, next);
+    set_time(next, context_.now_ms() + 1);
+    point.began_ms = std::min(start_ms, next.time_ms);
+    point.lasting_keys = copy.lasting_keys();
+    scan_ms_ = static_cast<uint64_t>(
+      ceil<milliseconds>(steady_clock::now() - start).count());
+    // If `covey backup` has added a point, that one may have other keys.
+    if (result.parts.empty() && !is_forced && is_redundant(next)
+        && !series_.find(point.number, point_form::original))
+      return std::nullopt;
+    return result;
+  };
+  if (store(next, write_changes))
+    checker_.note_point(newest_, nullptr);
+  else
+    current_ms_ = std::max(current_ms_, point.began_ms);
 }
 
 void point_taker::take(bool is_forced) {
   is_loaded_ = false;
   auto status = context_.describe();
   auto next = next_point(status);
-  const auto settings = next.keyspaces.front().settings;
-  auto now_ms = context_.now_ms();
-  if (is_linearizable(settings)) {
+  const auto& settings = next.keyspaces.front().settings;
+  const auto& opts = context_.opts;
+  // Only an archiver turns a feed on.
+  if (is_linearizable(settings) && (settings.has_feed() || opts.follows)) {
     auto is_wanted = checker_.prepare(next);
     // A comparison may have asked for a new chain.
     if (checker_.wanted_repair() == repair::new_chain)
       next = next_point(status);
     take_linearizable(next, is_forced || is_wanted);
   } else if (is_forced || next.point.base == 0
-             || checker_.wanted_repair() != repair::none
-             || now_ms >= newest_.time_ms + 1000 * context_.opts.scan_interval_s
-             || now_ms + point_grace_ms < newest_.time_ms) {
-    store(next, [&](const part_target& to) {
-      keyspace_copy copy{
-        {context_.kv, how_, settings, nullptr, context_.rate}, to, true};
-      auto result = scan(copy, next);
-      set_time(next, context_.now_ms());
-      return result;
-    });
-    checker_.note_point(newest_, nullptr);
+             || checker_.wanted_repair() != repair::none) {
+    take_by_scan(next, true);
+  } else if (is_scan_due()) {
+    take_by_scan(next, opts.scan_interval_s != 0);
   }
   is_loaded_ = true;
 }

@@ -12,6 +12,9 @@ namespace covey::client {
 class point_taker {
 public:
   point_taker(archive_context& context, const std::string& keyspace);
+  ~point_taker();
+  point_taker(const point_taker&) = delete;
+  point_taker& operator=(const point_taker&) = delete;
 
   /// Call it before each `take`. It reads the newest point at the start, after
   /// a failure and for each check of the chain, so an unreachable store keeps
@@ -36,6 +39,9 @@ public:
   bool has_lost_points() const {
     return has_lost_points_;
   }
+  /// The time from `current_ms` to the next scan of a leaderless keyspace. 0
+  /// for a linearizable one.
+  uint64_t scan_period_ms() const;
   /// The shortest of the last few times that pinning took, during which writes
   /// may wait.
   uint64_t cut_ms() const {
@@ -54,16 +60,24 @@ private:
   void set_time(backup_manifest& next, uint64_t time_ms) const;
   std::unique_ptr<changed_keys>
   changes_after(const backup_manifest& point) const;
+  /// Whether the newest point can stand for `next`, which has no changes.
+  bool is_redundant(const backup_manifest& next) const;
+  bool is_scan_due() const;
+  /// Takes a point without a change feed.
+  void take_by_scan(backup_manifest& next, bool is_forced);
   void take_linearizable(backup_manifest& next, bool is_forced);
+  /// Tries to release what this or an earlier archiver has left.
+  void release_leftovers(const wire::KeyspaceStatus& settings);
   /// Sets the point's time and cursor, and reads the feed up to that.
   std::unique_ptr<partition_snapshots> pin(backup_manifest& next,
                                            changed_keys& changes);
-  /// The ID of the snapshot that follows `newest_`.
-  uint64_t next_snapshot() const;
+  /// The ID of the snapshot that follows the point with this number and time.
+  uint64_t snapshot_after(uint64_t number, uint64_t time_ms) const;
   backup_keyspace scan(keyspace_copy& copy, const backup_manifest& next);
   backup_keyspace read_changes(keyspace_copy& copy, key_changes& changes,
                                std::optional<uint64_t> counted);
-  void store(backup_manifest& next,
+  /// Returns false if `write_files` declines.
+  bool store(backup_manifest& next,
              const point_series::file_writer& write_files);
 
   archive_context& context_;
@@ -79,8 +93,11 @@ private:
   std::unique_ptr<changed_keys> early_changes_;
   /// False after a failure, which may have left a point.
   bool is_loaded_ = false;
-  /// No process has used `next_snapshot` yet.
+  /// This object has stored `newest_`, and has not used the snapshot after it.
   bool is_snapshot_unused_ = false;
+  bool has_recalled_snapshots_ = false;
+  /// How long the last scan of a leaderless keyspace took.
+  uint64_t scan_ms_ = 0;
   /// The partitions' count minus the keys that the last scan found. It is not 0
   /// for a while after a forced recovery.
   uint64_t miscounted_keys_ = 0;

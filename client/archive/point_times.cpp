@@ -47,17 +47,23 @@ uint64_t end_of_point(const point_series& series, const backup_manifest& x,
                       const archive_progress& progress, bool is_newest) {
   if (series.keyspace().empty())
     return UINT64_MAX;
+  // Before 0.7.0, a scan was stored with a grace of days, or with none.
+  if (!is_linearizable(x.keyspaces.front().settings) && x.point.began_ms == 0) {
+    point_series descriptions{series.location(), {}};
+    return x.time_ms
+           + grace_of_interval_ms(
+             descriptions.readable_up_to(descriptions.newest())
+               .point.interval_s);
+  }
   if (is_newest && x.is_checked)
     return progress.current_ms(x) + x.point.grace_ms;
   auto next = is_newest ? x : series.readable_up_to(x.point.number + 1);
   if (next.point.number > x.point.number && next.point.gap_from_ms != 0)
     return next.point.gap_from_ms;
   if (x.is_checked)
-    return x.time_ms + x.point.grace_ms;
+    return complete_ms(x) + x.point.grace_ms;
   // Format 4 records no gaps, but has a point even of an idle keyspace.
-  return is_linearizable(x.keyspaces.front().settings)
-           ? x.time_ms + idle_point_period_ms + point_grace_ms
-           : UINT64_MAX;
+  return x.time_ms + idle_point_period_ms + point_grace_ms;
 }
 
 std::string point_name(const backup_manifest& x) {

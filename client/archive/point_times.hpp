@@ -12,8 +12,13 @@ namespace covey::client {
 inline constexpr uint64_t idle_point_period_ms = 300'000;
 /// A point is overdue this long after three intervals.
 inline constexpr uint64_t point_grace_ms = 60'000;
-/// A point stands for three intervals and this long.
+/// How far the times of a point and of a restore may differ unnoticed.
 inline constexpr uint64_t gap_margin_ms = 5000;
+
+/// How long a point of any policy stands after it was last known to be current.
+inline uint64_t grace_of_interval_ms(uint64_t interval_s) {
+  return 3000 * interval_s + gap_margin_ms;
+}
 
 struct point_choice {
   /// 0 if the time is before all points.

@@ -3,6 +3,7 @@
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/archive_context.hpp"
 #include "covey/client/archive/backup_choice.hpp"
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/archive/standby_keyspace.hpp"
 #include "covey/client/common/interrupt.hpp"
@@ -47,6 +48,9 @@ private:
   void read_description();
   /// Throws if the standby has the data of another location.
   void check_source();
+  /// Forgets the keyspaces that the cluster has lost with its disks. Returns
+  /// whether there are any.
+  bool forget_lost_keyspaces();
   bool is_superseded() const;
   /// Takes over the archive's keyspaces, or returns an exit code.
   int claim_keyspaces();
@@ -55,8 +59,12 @@ private:
   void for_all_keyspaces(
     const std::function<void(const std::string&, followed_points&)>& f);
   /// Starts a thread for each idle keyspace, so that a long reload delays no
-  /// other. Returns the time up to which the standby is complete.
-  uint64_t apply_points();
+  /// other.
+  void apply_points();
+  /// For monitoring. `healthy_ms` is when no task was last failing.
+  wire::BackupRecord::Points applied_times(uint64_t healthy_ms) const;
+  /// Throws unless the standby has all that the location's last backup has.
+  void check_last_backup();
   void warn_of_gaps() const;
 
   const restore_arguments& opts_;
@@ -126,6 +134,21 @@ void standby::check_source() {
       check_standby_source(opts_, kv_, here, poll_.cluster_id);
 }
 
+bool standby::forget_lost_keyspaces() {
+  auto result = false;
+  for (const auto& here : status_.keyspaces())
+    if (here.standby() == 0 && keyspaces_.count(here.name()) != 0
+        && keyspaces_.at(here.name()).is_claimed
+        && !was_promoted(opts_, kv_, status_, here)) {
+      keyspaces_.erase(here.name());
+      problems_.forget("keyspace " + here.name());
+      problems_.note("keyspace " + here.name(),
+                     "the standby has lost it; loading it anew");
+      result = true;
+    }
+  return result;
+}
+
 bool standby::is_superseded() const {
   return std::any_of(status_.keyspaces().begin(), status_.keyspaces().end(),
                      [this](const auto& here) {
@@ -179,14 +202,20 @@ int standby::claim_keyspaces() {
     const auto* here = find_keyspace(status_, name);
     if (keyspaces_.count(name) != 0)
       continue;
-    if (here != nullptr && here->standby() == 0 && opts_.promotes) {
-      print_warning("restore", "keyspace " + name
-                                 + " is not a standby, and stays as it is");
+    auto is_promoted = here != nullptr && here->standby() == 0
+                       && was_promoted(opts_, kv_, status_, *here);
+    // An interrupted promotion has got this far.
+    if (is_promoted && opts_.promotes)
       continue;
-    }
     if (auto code = here != nullptr ? target.check(ks, *here) : exits::done;
         code != exits::done)
       return code;
+    if (is_promoted)
+      return stop_restore(("keyspace " + name)
+                            .append(" has been promoted. To make it a standby "
+                                    "again, first run 'covey keyspace alter ")
+                            .append(name + " --standby 1'"),
+                          exits::rejected);
     wanted.push_back(ks);
   }
   for (auto& ks : wanted) {
@@ -217,9 +246,7 @@ int standby::claim_keyspaces() {
   return exits::done;
 }
 
-uint64_t standby::apply_points() {
-  auto result
-    = wall_clock_ms() / point_grace_ms * point_grace_ms + point_grace_ms;
+void standby::apply_points() {
   for (auto& [name, x] : keyspaces_) {
     if (x.running.valid()
         && x.running.wait_for(std::chrono::seconds{0})
@@ -236,11 +263,45 @@ uint64_t standby::apply_points() {
                                });
                                return time_ms;
                              });
+  }
+}
+
+wire::BackupRecord::Points standby::applied_times(uint64_t healthy_ms) const {
+  wire::BackupRecord::Points result;
+  auto now_ms = wall_clock_ms();
+  auto due_from_ms = now_ms / point_grace_ms * point_grace_ms + point_grace_ms;
+  result.set_newest_ms(keyspaces_.empty() ? 0 : now_ms);
+  for (const auto& [name, x] : keyspaces_) {
+    auto& times = *result.add_keyspaces();
+    times.set_name(name);
+    times.set_newest_ms(x.time_ms);
+    result.set_newest_ms(std::min(result.newest_ms(), x.time_ms));
+    // Only the archiver knows when the next scan of another keyspace is due.
     if (const auto* ks = description_.find(name);
         ks != nullptr && is_linearizable(ks->settings))
-      result = std::min(result, x.time_ms);
+      due_from_ms = std::min(due_from_ms, x.time_ms);
   }
+  result.set_deadline_ms((due_from_ms != 0 ? due_from_ms : healthy_ms)
+                         + 2 * idle_point_period_ms
+                         + 3000 * description_.point.interval_s);
   return result;
+}
+
+void standby::check_last_backup() {
+  if (opts_.choice.accepts_earlier)
+    return;
+  auto last = owner_of_backups(location_);
+  if (last.id.empty() || !other_source(description_, last).empty())
+    return;
+  for (const auto& [name, x] : keyspaces_)
+    if (last.find(name) != nullptr && start_of_backup(last.id) > x.time_ms)
+      throw tool_error{
+        "backup " + last.id + " is newer than the points of keyspace " + name
+          + ", and a standby takes only points. Run 'covey backup' against the "
+            "primary again, or restore that backup into an empty cluster, or "
+            "add --accept-earlier to promote as of "
+          + time_text(x.time_ms),
+        tool_error::kind::usage};
 }
 
 void standby::warn_of_gaps() const {
@@ -275,17 +336,21 @@ int standby::follow() {
   wire::BackupRecord::Points announced;
   // The first load may take hours, and counts as late only while it fails.
   auto healthy_ms = wall_clock_ms();
+  auto has_lost_keyspaces = false;
   for (uint64_t pause_ms = 0; sleep_unless_interrupted(pause_ms);
        pause_ms = std::clamp(500 * description_.point.interval_s,
                              min_standby_poll_ms, max_standby_poll_ms)) {
     auto has_ended = false;
     problems_.attempt("the keyspaces", [&] {
       refresh();
+      has_lost_keyspaces = forget_lost_keyspaces() || has_lost_keyspaces;
       if ((has_ended = is_superseded()))
         return;
       drop_removed_keyspaces();
-      if (description_.time_ms != 0 && claim_keyspaces() != exits::done)
-        throw tool_error{"a new keyspace of the primary cannot be followed"};
+      if ((description_.time_ms != 0 || has_lost_keyspaces)
+          && claim_keyspaces() != exits::done)
+        throw tool_error{"a keyspace of the primary cannot be followed"};
+      has_lost_keyspaces = false;
     });
     if (has_ended) {
       std::fputs(
@@ -293,18 +358,13 @@ int standby::follow() {
         stderr);
       break;
     }
-    auto newest_ms = apply_points();
+    apply_points();
     if (problems_.first().empty())
       healthy_ms = wall_clock_ms();
-    wire::BackupRecord::Points next;
-    next.set_newest_ms(std::min(newest_ms, wall_clock_ms()));
-    next.set_deadline_ms((newest_ms != 0 ? newest_ms : healthy_ms)
-                         + 2 * idle_point_period_ms
-                         + 3000 * description_.point.interval_s);
+    auto next = applied_times(healthy_ms);
     next.set_problem(problems_.first());
     if (!opts_.keyspace_given
-        && (next.deadline_ms() != announced.deadline_ms()
-            || next.problem() != announced.problem()))
+        && next.SerializeAsString() != announced.SerializeAsString())
       problems_.attempt("the report to monitoring", [&] {
         announce_points(opts_, kv_, next);
         announced = next;
@@ -319,9 +379,16 @@ int standby::promote() {
   auto is_standby = std::any_of(all.begin(), all.end(), [this](const auto& x) {
     return x.standby() != 0 && description_.find(x.name()) != nullptr;
   });
+  if (!is_standby
+      && std::none_of(all.begin(), all.end(), [this](const auto& x) {
+           return description_.find(x.name()) != nullptr
+                  && was_promoted(opts_, kv_, status_, x);
+         }))
+    throw tool_error{"the cluster is not a standby: it has not run --follow, "
+                     "or has lost its data. Restore without --promote",
+                     tool_error::kind::usage};
   if (!is_standby && !opts_.with_description)
-    throw tool_error{"the cluster is not a standby; it is promoted already, "
-                     "or has not run --follow",
+    throw tool_error{"the cluster is not a standby; it is promoted already",
                      tool_error::kind::usage};
   check_source();
   auto uses_description = !opts_.choice.is_data_only && !opts_.keyspace_given
@@ -341,6 +408,7 @@ int standby::promote() {
   });
   if (was_interrupted())
     throw tool_error{"interrupted; the cluster is still a standby"};
+  check_last_backup();
   // The ports get their keyspaces before any client is admitted. The users come
   // last, because they may take this command's rights away.
   if (auto code = uses_description ? settings.finish(true, false) : exits::done;

@@ -5,10 +5,12 @@
 #include "covey/client/archive/point_times.hpp"
 #include "covey/client/backup/restore_note.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/polling.hpp"
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/retries.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 
 namespace covey::client {
 
@@ -16,6 +18,8 @@ namespace {
 
 /// The other polls only look for the next number, which may have expired.
 constexpr uint32_t polls_per_listing = 12;
+/// By then the nodes have counted the keys of the last applied point.
+constexpr auto max_count_lag = std::chrono::seconds{5};
 
 /// An operator sets 1 to discard the keyspace's data.
 bool is_follower_token(uint32_t token) {
@@ -23,6 +27,18 @@ bool is_follower_token(uint32_t token) {
 }
 
 } // namespace
+
+bool was_promoted(const restore_arguments& opts, client& kv,
+                  const wire::StatusReply& status,
+                  const wire::KeyspaceStatus& here) {
+  // An operator who sets `standby` to 0 leaves only the position.
+  return status.backup().standby_marks().count(here.name()) != 0
+         || standby_marks{kv,
+                          with_long_timeout(backup_requests(opts, here.name())),
+                          is_linearizable(here)}
+              .read()
+              .position;
+}
 
 void check_standby_source(const restore_arguments& opts, client& kv,
                           const wire::KeyspaceStatus& here,
@@ -97,10 +113,20 @@ bool standby_keyspace::lacks_leaderless_keys() const {
   // The nodes' count lags, so a follower would load some points for ever.
   if (!opts_.promotes)
     return false;
-  const auto& usage = settings_.usage();
-  auto margin = usage.estimated() ? usage.keys() / 20 : 0;
-  if (usage.keys() + margin >= position_.lasting_keys)
+  auto has_enough = [this](const wire::KeyspaceStatus& ks) {
+    const auto& usage = ks.usage();
+    auto margin = usage.estimated() ? usage.keys() / 20 : 0;
+    return usage.keys() + margin >= position_.lasting_keys;
+  };
+  if (has_enough(settings_))
     return false;
+  for (poll_schedule polls{std::chrono::milliseconds{250}, max_count_lag};
+       polls.next();) {
+    auto status = checked_reply(kv_.describe(how_));
+    if (const auto* ks = find_keyspace(status, how_.keyspace);
+        ks != nullptr && has_enough(*ks))
+      return false;
+  }
   print_warning("restore",
                 "keyspace " + how_.keyspace
                   + " counts fewer keys than its point has; loading it anew");
@@ -131,8 +157,10 @@ void standby_keyspace::read_position(const standby_poll& poll) {
   if (!position_.is_partial && applied_.time_ms != position_.time_ms)
     applied_ = series_.readable_up_to(position_.number);
   if (!position_.is_partial
-      && (!has_keys_of_point(stored.keys) || lacks_leaderless_keys()))
-    position_ = {0, 0, true, poll.cluster_id};
+      && (!has_keys_of_point(stored.keys) || lacks_leaderless_keys())) {
+    position_.number = 0;
+    position_.is_partial = true;
+  }
 }
 
 void standby_keyspace::send(const wire::KeyspaceRequest& request) const {
@@ -159,8 +187,7 @@ wire::KeyspaceRequest standby_keyspace::request_with(uint32_t token) const {
 
 backup_chain
 standby_keyspace::changes_up_to(const backup_manifest& newest) const {
-  // The other policies merge a restored key instead of replacing it.
-  if (!is_linearizable(settings_) || position_.number < newest.point.origin
+  if (position_.number < newest.point.origin
       || position_.number >= newest.point.number)
     return {};
   try {
@@ -175,33 +202,61 @@ standby_keyspace::changes_up_to(const backup_manifest& newest) const {
   }
 }
 
+bool standby_keyspace::can_replace_keys(const wire::StatusReply& status,
+                                        bool is_needed) const {
+  const auto& upgrade = status.upgrade();
+  auto result = upgrade.level() > core::oldest_cluster_version
+                || (upgrade.unfinished() && upgrade.obstacle().empty());
+  if (is_needed && !result)
+    throw tool_error{"the standby can take the next point only once all its "
+                     "nodes are upgraded and running; see 'covey upgrade "
+                     "status', or discard its data with 'covey keyspace alter "
+                     + how_.keyspace + " --standby 1'"};
+  return result;
+}
+
 bool standby_keyspace::apply(const backup_chain& chain) {
-  point_loader loader{kv_, how_, opts_.in_flight, series_};
+  auto reloads = chain.front().point.base == 0;
+  // Only a keyspace that has never had a whole point is emptied.
+  auto empties = reloads && position_.time_ms == 0;
+  auto is_leaderless = !is_linearizable(settings_);
+  uint64_t generation_ms = 0;
+  if (reloads || is_leaderless)
+    if (auto status = checked_reply(kv_.describe(how_));
+        can_replace_keys(status, !empties) && is_leaderless)
+      generation_ms = position_.generation_ms
+        = std::max(position_.generation_ms + 1, status.clock_us() / 1000);
+  point_loader loader{
+    kv_, series_, {how_, settings_, opts_.in_flight, generation_ms}};
   // The standby keeps its point unless the next one can be read to its end.
   if (std::exchange(has_data_, true))
     loader.check(chain);
-  auto reloads = chain.front().point.base == 0;
   position_.number = reloads ? 0 : position_.number;
   position_.is_partial = true;
   save_position();
-  if (reloads) {
+  if (empties) {
     auto request = request_with(token());
     request.set_empty(true);
     send(request);
-    uncounted_until_ms_ = 0;
     // Emptying has removed the marks of the partitions.
     if (!marks_.read().position)
       save_position();
+  } else if (reloads) {
+    loader.remove_surplus_keys(chain);
   }
-  loader.load(chain, is_linearizable(settings_));
+  uncounted_until_ms_ = reloads ? 0 : uncounted_until_ms_;
+  loader.load(chain);
+  // A node that was rolled back meanwhile has merged its keys instead.
+  if (generation_ms != 0)
+    can_replace_keys(checked_reply(kv_.describe(how_)), true);
   if (loader.has_refused_patches()) {
     // A patch would not fit on such a key, so an interruption needs a reload.
     position_.number = 0;
     save_position();
     loader.replace_refused_keys(chain.back().point.number);
   }
-  position_.lasting_keys = loader.lasting_keys();
   applied_ = chain.back();
+  position_.lasting_keys = applied_.point.lasting_keys;
   auto before = std::exchange(position_.time_ms, applied_.time_ms);
   // A second object, because `marks_` must notice marks that have changed.
   if (!has_keys_of_point(
@@ -296,6 +351,8 @@ uint64_t standby_keyspace::catch_up(const standby_poll& poll) {
 
 void standby_keyspace::promote() const {
   send(request_with(0));
+  // This replaces the position of a leaderless keyspace, so it comes last.
+  marks_.note_promotion();
 }
 
 void standby_keyspace::remove() const {
@@ -303,6 +360,7 @@ void standby_keyspace::remove() const {
   request.set_empty(true);
   request.set_remove(true);
   send(request);
+  marks_.forget();
 }
 
 } // namespace covey::client

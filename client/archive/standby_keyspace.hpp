@@ -56,6 +56,9 @@ private:
   bool may_have_new_point(const archive_progress& progress);
   /// The changes since the applied point. Empty if the archive lacks them.
   backup_chain changes_up_to(const backup_manifest& newest) const;
+  /// Whether the standby's nodes can list its keys, and replace those of a
+  /// leaderless keyspace. Throws if they cannot although that `is_needed`.
+  bool can_replace_keys(const wire::StatusReply& status, bool is_needed) const;
   /// Returns false if the result is not the chain's point.
   bool apply(const backup_chain& chain);
   /// Whether the standby's number of keys is that of `applied_`.
@@ -83,6 +86,12 @@ private:
   bool has_data_;
   uint32_t polls_ = 0;
 };
+
+/// Whether `here`, which is not a standby now, has been one on this cluster's
+/// present disks. `status` is the cluster's.
+bool was_promoted(const restore_arguments& opts, client& kv,
+                  const wire::StatusReply& status,
+                  const wire::KeyspaceStatus& here);
 
 /// Throws unless the standby keyspace `here` follows this cluster, or none yet.
 void check_standby_source(const restore_arguments& opts, client& kv,

@@ -9,8 +9,12 @@ standby_position parse_position(std::string_view text) {
   auto number = [&text] {
     return core::to_number<uint64_t>(core::take_word(text)).value_or(0);
   };
-  return {number(), number(), core::take_word(text) != "whole", number(),
-          number()};
+  standby_position result{number(), number(), core::take_word(text) != "whole",
+                          number(), number()};
+  // The random number of `standby_marks::write`.
+  number();
+  result.generation_ms = number();
+  return result;
 }
 
 wire::FeedPage standby_marks::ask(uint32_t slot,
@@ -50,6 +54,14 @@ std::string standby_marks::leaderless_mark() const {
   const auto& marks = status.backup().standby_marks();
   auto i = marks.find(how_.keyspace);
   return i != marks.end() ? i->second : std::string{};
+}
+
+void standby_marks::set_leaderless_mark(const std::string& text) const {
+  wire::StatusRequest update;
+  update.set_basic(true);
+  (*update.mutable_completed_backup()->mutable_standby_marks())[how_.keyspace]
+    = text;
+  checked_reply(kv_.status(how_, std::move(update)));
 }
 
 standby_marks::state standby_marks::read() {
@@ -92,7 +104,8 @@ void standby_marks::write(const std::optional<standby_position>& x,
       std::to_string(x->number) + ' ' + std::to_string(x->time_ms)
       + (x->is_partial ? " partial " : " whole ")
       + std::to_string(x->cluster_id) + ' ' + std::to_string(x->lasting_keys)
-      + ' ' + std::to_string(kv_.new_request_id().low));
+      + ' ' + std::to_string(kv_.new_request_id().low) + ' '
+      + std::to_string(x->generation_ms));
   auto require = [this](bool is_unchanged) {
     if (!is_unchanged)
       throw tool_error{"keyspace " + how_.keyspace
@@ -101,11 +114,7 @@ void standby_marks::write(const std::optional<standby_position>& x,
   auto old = std::exchange(seen_, {});
   if (!is_linearizable_) {
     require(leaderless_mark() == old[0]);
-    wire::StatusRequest update;
-    update.set_basic(true);
-    (*update.mutable_completed_backup()->mutable_standby_marks())[how_.keyspace]
-      = seen_[0] = request.next();
-    checked_reply(kv_.status(how_, std::move(update)));
+    set_leaderless_mark(seen_[0] = request.next());
     return;
   }
   for (uint32_t slot = 0; slot < core::slot_count && seen_.count(slot) == 0;) {

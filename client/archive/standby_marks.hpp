@@ -17,6 +17,8 @@ struct standby_position {
   uint64_t cluster_id = 0;
   /// Of a leaderless keyspace: the keys of the point that never expire.
   uint64_t lasting_keys = 0;
+  /// Of a leaderless keyspace: no core::standby_record has had a later one.
+  uint64_t generation_ms = 0;
 };
 
 /// Reads a mark, or the note of an old follower, which has only the first three
@@ -43,10 +45,19 @@ public:
   /// Fails if the marks have changed since the last `read` or `write`. Without
   /// a position, it removes them. `token` is the keyspace's option `standby`.
   void write(const std::optional<standby_position>& x, uint32_t token);
+  /// Leaves a mark that outlasts the keyspace's data.
+  void note_promotion() const {
+    set_leaderless_mark("promoted");
+  }
+  /// For a keyspace that has been removed.
+  void forget() const {
+    set_leaderless_mark({});
+  }
 
 private:
   wire::FeedPage ask(uint32_t slot, const wire::StandbyMark& request);
   std::string leaderless_mark() const;
+  void set_leaderless_mark(const std::string& text) const;
 
   client& kv_;
   request_options how_;

@@ -40,31 +40,6 @@ bool can_extend(const backup_chain& chain, const backup_manifest& next) {
   return true;
 }
 
-/// `points` is the description of the location's points. An archiver that is
-/// late is probably reading a long point, which must keep its number.
-bool has_current_archiver(backup_location& location,
-                          const backup_manifest& points,
-                          const wire::StatusReply& status,
-                          const std::vector<backup_keyspace>& wanted) {
-  const auto& archiver = status.backup().points();
-  if (archiver.location() == 0 || archiver.stopped()
-      || archiver.location() != points.point.location_id)
-    return false;
-  auto progress = read_progress(location);
-  auto now_ms = status.clock_us() / 1000;
-  auto is_current = [&](const backup_keyspace& x) {
-    const auto& name = x.settings.name();
-    auto known = progress.keyspaces[name];
-    return points.find(name) != nullptr && known.number != 0
-           && (!is_linearizable(x.settings)
-               || known.current_ms + 3000 * points.point.interval_s
-                      + gap_margin_ms
-                    >= now_ms);
-  };
-  return archiver.deadline_ms() >= now_ms
-         && std::all_of(wanted.begin(), wanted.end(), is_current);
-}
-
 class backup_run {
 public:
   backup_run(const backup_arguments& opts, client& kv)
@@ -78,6 +53,8 @@ private:
   void remove_leftovers();
   void find_base(const std::vector<std::string>& earlier);
   void copy_all(const std::string& folder);
+  /// Writes a backup that is not a point.
+  void write_folder(const wire::StatusReply& status);
   wire::BackupRecord totals() const;
   /// A failure only prints a warning, because the backup is complete.
   void tell_cluster() const;
@@ -90,6 +67,8 @@ private:
   backup_chain before_;
   backup_manifest manifest_;
   clock::time_point start_ = clock::now();
+  /// On the cluster's clock.
+  uint64_t began_ms_ = 0;
 };
 
 void backup_run::remove_leftovers() {
@@ -149,6 +128,7 @@ void backup_run::copy_all(const std::string& folder) {
 wire::BackupRecord backup_run::totals() const {
   wire::BackupRecord result;
   result.set_id(manifest_.id);
+  result.set_began_ms(began_ms_);
   result.set_incremental(!manifest_.base.empty());
   for (const auto& ks : manifest_.keyspaces) {
     result.set_keys(result.keys() + ks.keys);
@@ -201,36 +181,12 @@ void backup_run::summarize() const {
   std::printf("%s, %.1f s\n", show_bytes(bytes).c_str(), seconds);
 }
 
-void backup_run::run() {
-  auto status = checked_reply(kv_.describe(opts_.request));
-  // A new cluster has no `backup`, and needs no ID, until it has a version.
-  if (status.has_backup() && status.cluster_id() == 0)
-    status = describe_with_id(opts_, kv_);
-  for (const auto& ks : status.keyspaces())
-    if (is_cache(ks)
-        && (!opts_.keyspace_given || ks.name() == opts_.request.keyspace))
-      std::fprintf(stderr,
-                   "covey: backup: skipped keyspace %s, which is a cache\n",
-                   ks.name().c_str());
-  manifest_ = manifest_of_cluster(opts_, status);
-  auto points = owner_of_points(location_);
-  check_owner(location_, points, status, manifest_.only);
-  auto lacks_secrets
-    = !opts_.secrets_key.empty() && points.description.secrets.empty();
-  if (!opts_.full && !lacks_secrets
-      && has_current_archiver(location_, points, status, manifest_.keyspaces)) {
-    manifest_ = take_points_now(opts_, kv_, manifest_);
-    return summarize();
-  }
+void backup_run::write_folder(const wire::StatusReply& status) {
   if (status.has_backup())
     manifest_.point.cluster_id = status.cluster_id();
   add_description(opts_, kv_, status, manifest_);
   remove_leftovers();
   check_owner(location_, owner_of_backups(location_), status, manifest_.only);
-  // An ID has whole seconds, and must not date the backup before older points.
-  if (points.point.number != 0)
-    std::this_thread::sleep_for(
-      std::chrono::milliseconds{1000 - wall_clock_ms() % 1000});
   find_base(location_.backups());
   auto folder = store_.stage(manifest_.id);
   try {
@@ -245,6 +201,43 @@ void backup_run::run() {
     throw;
   }
   store_.publish(manifest_.id);
+}
+
+void backup_run::run() {
+  auto status = checked_reply(kv_.describe(opts_.request));
+  // A new cluster has no `backup`, and needs no ID, until it has a version.
+  if (status.has_backup() && status.cluster_id() == 0)
+    status = describe_with_id(opts_, kv_);
+  for (const auto& ks : status.keyspaces())
+    if (is_cache(ks)
+        && (!opts_.keyspace_given || ks.name() == opts_.request.keyspace))
+      std::fprintf(stderr,
+                   "covey: backup: skipped keyspace %s, which is a cache\n",
+                   ks.name().c_str());
+  manifest_ = manifest_of_cluster(opts_, status);
+  auto points = owner_of_points(location_);
+  check_owner(location_, points, status, manifest_.only);
+  began_ms_ = status.clock_us() / 1000;
+  if (points.point.number == 0) {
+    write_folder(status);
+  } else if (!opts_.full) {
+    manifest_ = take_points_now(opts_, kv_, manifest_);
+  } else {
+    // An ID has whole seconds, and must not date the backup before older
+    // points.
+    std::this_thread::sleep_for(
+      std::chrono::milliseconds{1000 - wall_clock_ms() % 1000});
+    write_folder(status);
+    try {
+      take_points_now(opts_, kv_, manifest_);
+    } catch (const tool_error& error) {
+      throw tool_error{
+        "backup " + manifest_.id
+          + " is complete, but a standby needs points, which have failed: "
+          + error.what(),
+        errc::unavailable};
+    }
+  }
   summarize();
   tell_cluster();
 }

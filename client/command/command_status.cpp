@@ -5,6 +5,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/partition_survey.hpp"
+#include "covey/client/command/possible_loss.hpp"
 #include "covey/client/command/worker_summary.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"
@@ -141,6 +142,7 @@ std::string status_json(const wire::StatusReply& s,
   for (auto& m : s.members())
     object["members"].push_back(member_json(m));
   object["keyspaces"] = keyspaces_json(s);
+  object["backups"] = possible_loss_json(s);
   if (!obstacles.empty())
     object["change_blocked_by"] = obstacles;
   object["statistics"] = ordered_json::object();
@@ -207,12 +209,12 @@ std::string take_quiet_tables(wire::StatusReply& s) {
 std::string data_text(wire::StatusReply s, const partition_survey& partitions,
                       bool shows_all) {
   if (shows_all)
-    return keyspaces_text(s) + partitions.text();
+    return keyspaces_text(s) + possible_loss_text(s) + partitions.text();
   auto unused = take_unused_databases(s);
   auto notes = take_quiet_tables(s);
   if (!unused.empty())
     notes += unused_databases_line(unused);
-  return keyspaces_text(s) + notes
+  return keyspaces_text(s) + notes + possible_loss_text(s)
          + partitions.text({unused.begin(), unused.end()});
 }
 
@@ -344,8 +346,8 @@ int run_status(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("status", {code, s.text(), false, false});
   auto lags = ask_for_lags(opts, s);
-  // With TLS, any member may have a warning about its certificate.
-  auto partitions = survey_partitions(opts, s, opts.tls.any());
+  // Any member may have a warning.
+  auto partitions = survey_partitions(opts, s, true);
   auto obstacles = change_obstacles(opts, s);
   print(opts.json
           ? status_json(s, partitions, lags, obstacles)

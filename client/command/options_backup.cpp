@@ -102,11 +102,10 @@ void add_follow_options(CLI::App& cmd, backup_arguments& out) {
     return option;
   };
   add_time("--every", out.interval_s,
-           "Interval between the points of a linearizable keyspace",
-           "TIME (default 10s)");
+           "Interval between the points of a keyspace", "TIME (default 10s)");
   add_time("--scan-every", out.scan_interval_s,
-           "Interval between the scans of other keyspaces",
-           "TIME (default 1d)");
+           "A longer interval for leaderless keyspaces, whose points are scans",
+           "TIME (default: as --every)");
   add_time("--compare-every", out.compare_interval_s,
            "Compare the points with the cluster at least this often",
            "TIME (default 7d)");
@@ -151,9 +150,10 @@ void add_restore_modes(CLI::App& cmd, restore_arguments& out) {
                    "Apply the newest point to a standby, and admit clients");
   for (auto* mode :
        {follow->excludes("--skip-damaged"), promote->excludes(follow)})
-    for (const auto* other : {"--at", "--as", "--table", "--continue",
-                              "--missing-keys", "--accept-earlier"})
+    for (const auto* other :
+         {"--at", "--as", "--table", "--continue", "--missing-keys"})
       mode->excludes(other)->option_text(" ");
+  follow->excludes("--accept-earlier");
   for (const auto* flag : {"--continue", "--missing-keys", "--skip-damaged",
                            "--with-description", "--accept-earlier"})
     cmd.get_option(flag)->option_text(" ");
@@ -220,8 +220,7 @@ void add_backup(CLI::App& app, backup_arguments& out) {
     "new backup is incremental: it\n"
     "stores only the changes. Each partition of a "
     "linearizable keyspace is saved as of\n"
-    "one instant. If an archiver writes to DIR, this command adds a restore "
-    "point.\n"
+    "one instant. If DIR has restore points, this command adds points.\n"
     "Examples:\n"
     "  covey backup /backups/covey\n"
     "  covey backup /backups/covey --full --rate 100\n"

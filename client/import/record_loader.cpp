@@ -34,8 +34,8 @@ void record_loader::remove(std::string key) {
 }
 
 void record_loader::add(backup_row row) {
-  // Such a standby keeps expired keys until a point deletes them.
-  auto replaces = how_.standby != 0 && takes_parts_;
+  // In a standby, even an expired record must replace the key's older value.
+  auto replaces = how_.standby != 0;
   if (replaces && row.record.empty()) {
     remove(std::move(row.key));
   } else if (!replaces && has_expired(row.record)) {

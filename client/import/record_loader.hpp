@@ -26,8 +26,8 @@ public:
   record_loader& operator=(const record_loader&) = delete;
 
   /// In a linearizable standby, a row replaces its key, and one without a
-  /// record deletes it. Rows come in the order of a scan. Blocks while too many
-  /// are in flight.
+  /// record deletes it. No standby skips expired rows. Rows come in the order
+  /// of a scan. Blocks while too many are in flight.
   void add(backup_row row);
   /// Waits for the rows in flight, and reports refused keys on stderr.
   void finish();

@@ -6,6 +6,7 @@
 #include "covey/core/flow/clock_offset.hpp"
 #include "covey/core/flow/credit_window.hpp"
 #include "covey/core/flow/restart_limit.hpp"
+#include "covey/core/flow/scan_schedule.hpp"
 #include "covey/core/leaderless/records/shard_state.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -244,6 +245,17 @@ CAF_TEST(a damaged state is none) {
   CAF_CHECK(!decode_shard_state(unclear));
   // An incarnation of zero is never used.
   CAF_CHECK(!decode_shard_state(encode(shard_state{0, 42, true})));
+}
+
+CAF_TEST(all scans together take a tenth of the time) {
+  CAF_CHECK_EQUAL(scan_period_ms(900, {900}, 10'000), 10'000u);
+  CAF_CHECK_EQUAL(scan_period_ms(5000, {5000}, 10'000), 50'000u);
+  CAF_CHECK_EQUAL(scan_period_ms(5000, {5000, 5000}, 10'000), 100'000u);
+}
+
+CAF_TEST(a long scan does not make a short one rare) {
+  CAF_CHECK_EQUAL(scan_period_ms(200, {60'000, 200}, 10'000), 10'000u);
+  CAF_CHECK_EQUAL(scan_period_ms(60'000, {60'000, 200}, 10'000), 750'000u);
 }
 
 } // namespace small_parts_test

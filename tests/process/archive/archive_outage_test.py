@@ -31,6 +31,27 @@ class OutageTest(ArchiveCase):
         # This fails while any snapshot exists, and a leader keeps an idle one for five minutes.
         wait_until(lambda: cluster.covey("compact").code == 0, WAIT_SECONDS, "compact succeeds")
 
+    def test_an_archiver_releases_the_snapshots_of_a_killed_one(self):
+        cluster = self.start_ports(unsplit={"policy": "linearizable"})
+        for name in NAMES:
+            self.load(cluster, range(1000), "v" * 10_000, name)
+
+        def files():
+            return {x for name in NAMES for x in self.location.glob(f"points/*-{name}/*/*.rows*")}
+
+        # More kills than a user may have snapshots, each within the first points.
+        for _ in range(5):
+            old = files()
+            archiver = self.start_service(cluster, "backup", "--every", "1s", "--rate", 1)
+            wait_until(
+                lambda: len({x.parent for x in files() - old}) == len(NAMES),
+                WAIT_SECONDS,
+                "both points have begun",
+            )
+            archiver.kill()
+        self.start_archiver(cluster)
+        wait_until(lambda: cluster.covey("compact").code == 0, WAIT_SECONDS, "compact succeeds")
+
 
 if __name__ == "__main__":
     isolate()
