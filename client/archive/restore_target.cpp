@@ -220,7 +220,7 @@ int restore_target::check(const backup_keyspace& ks,
                        " is not empty, so it cannot become a standby. To "
                        "replace its data, first run "
                        "'covey keyspace alter "
-                         + name + " --standby 1'");
+                         + name + " --standby 1 --delete-data'");
   if (!must_recreate(ks, here))
     return opts_.go_on
              ? exits::done

@@ -214,7 +214,7 @@ int standby::claim_keyspaces() {
       return stop_restore(("keyspace " + name)
                             .append(" has been promoted. To make it a standby "
                                     "again, first run 'covey keyspace alter ")
-                            .append(name + " --standby 1'"),
+                            .append(name + " --standby 1 --delete-data'"),
                           exits::rejected);
     wanted.push_back(ks);
   }

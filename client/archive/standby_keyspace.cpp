@@ -55,7 +55,7 @@ void check_standby_source(const restore_arguments& opts, client& kv,
         + opts.location.directory
         + "'; check the location, or discard the standby's data with 'covey "
           "keyspace alter "
-        + here.name() + " --standby 1'",
+        + here.name() + " --standby 1 --delete-data'",
       tool_error::kind::usage};
 }
 
@@ -211,7 +211,7 @@ bool standby_keyspace::can_replace_keys(const wire::StatusReply& status,
     throw tool_error{"the standby can take the next point only once all its "
                      "nodes are upgraded and running; see 'covey upgrade "
                      "status', or discard its data with 'covey keyspace alter "
-                     + how_.keyspace + " --standby 1'"};
+                     + how_.keyspace + " --standby 1 --delete-data'"};
   return result;
 }
 
@@ -312,7 +312,7 @@ void standby_keyspace::advance(const standby_poll& poll) {
         + time_text(newest.time_ms)
         + "; check the location, or discard the standby's data with 'covey "
           "keyspace alter "
-        + how_.keyspace + " --standby 1'",
+        + how_.keyspace + " --standby 1 --delete-data'",
       tool_error::kind::usage};
   if (!chain.empty() && !apply(chain)) {
     print_warning("restore", "keyspace " + how_.keyspace
