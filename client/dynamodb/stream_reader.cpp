@@ -23,8 +23,8 @@ tool_error records_lost(const std::string& shard) {
   return tool_error{
     "the stream has trimmed records of " + shard
       + " before they were read. A stream keeps records for 24 hours, "
-        "and in covey only as many as dynamodb.stream-budget-mb and the "
-        "table's tag covey:stream-mb allow",
+        "and in covey only as many as the disks, dynamodb.stream-budget-mb and "
+        "the table's tag covey:stream-mb allow",
     tool_error::kind::rejected, trimmed_records};
 }
 

@@ -35,11 +35,13 @@ keyspace_quota table_quota_list::of(std::string_view table) const {
   return {limit_in(max_mb_), limit_in(max_rate_)};
 }
 
-uint64_t stream_budget_bytes(uint64_t setting_mb, uint64_t disk_bytes) {
+uint64_t stream_budget_bytes(uint64_t setting_mb, uint64_t disk_bytes,
+                             uint64_t room_bytes) {
   constexpr uint64_t fallback_bytes = uint64_t{1} << 30;
   if (setting_mb != 0)
     return setting_mb << 20;
-  return disk_bytes != 0 ? disk_bytes / 10 : fallback_bytes;
+  auto tenth = disk_bytes != 0 ? disk_bytes / 10 : fallback_bytes;
+  return room_bytes < tenth ? tenth + 9 * room_bytes : UINT64_MAX;
 }
 
 std::optional<rate_turn> take_from_rate(uint64_t paid_until_ns, uint64_t now_ns,

@@ -30,9 +30,14 @@ private:
   table_limits max_rate_;
 };
 
-/// What the streams of one DynamoDB table may store, beside all quotas. A
-/// setting of 0 selects a tenth of the disk, whose size is 0 if it is unknown.
-uint64_t stream_budget_bytes(uint64_t setting_mb, uint64_t disk_bytes);
+/// What the streams of one DynamoDB table may store, beside all quotas.
+/// `disk_bytes` is a disk's size without its reserve, or 0 if it is unknown,
+/// and `room_bytes` is what still fits on the fullest disk. With a setting of 0
+/// there is no limit until less than a tenth of the disk is left. The budget
+/// then falls with the room from the whole disk to a tenth, so the largest
+/// streams go first.
+uint64_t stream_budget_bytes(uint64_t setting_mb, uint64_t disk_bytes,
+                             uint64_t room_bytes);
 
 struct rate_turn {
   uint64_t paid_until_ns = 0;

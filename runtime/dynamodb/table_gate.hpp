@@ -27,10 +27,9 @@ public:
   uint64_t stream_budget_bytes() const override;
   void report_trim(uint32_t table) override;
 
-  /// Releases the meters, so that those of deleted tables can be dropped.
-  void tick() {
-    tables_.clear();
-  }
+  /// Samples the disks, and releases the meters, so that those of deleted
+  /// tables can be dropped.
+  void tick();
 
 private:
   struct metered_table {
@@ -39,6 +38,8 @@ private:
   };
 
   const metered_table& find(const table_record& table);
+  /// Of the members that store the keyspace.
+  uint64_t least_disk_room();
 
   port_host& host_;
   const node_context& node_;
@@ -46,6 +47,15 @@ private:
   uint64_t disk_bytes_;
   core::table_quota_list quotas_;
   core::epoch_id quotas_epoch_;
+  /// The members that store the keyspace in that epoch.
+  std::vector<core::member_index> replicas_;
+  core::epoch_id replicas_epoch_;
+  /// The most room that the fullest disk has had in the last period, and so far
+  /// in this one. A burst of writes takes room only until its checkpoint, and
+  /// must not cost records.
+  uint64_t earlier_room_ = UINT64_MAX;
+  uint64_t room_ = UINT64_MAX;
+  uint64_t period_end_us_ = 0;
   /// By ID, so that most requests take no lock.
   std::unordered_map<uint32_t, metered_table> tables_;
 };

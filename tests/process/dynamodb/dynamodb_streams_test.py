@@ -7,7 +7,15 @@ import urllib.request
 from typing import Any
 
 from tests.harness.cluster import wait_until
-from tests.harness.dynamodb import WAIT_SECONDS, DynamoDBCase, request
+from tests.harness.disks import Disk
+from tests.harness.dynamodb import (
+    WAIT_SECONDS,
+    DynamoDBCase,
+    dynamodb_cluster,
+    request,
+    start_serving,
+)
+from tests.harness.loopback import isolate
 
 TRIMMED = "TrimmedDataAccessException"
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
@@ -73,6 +81,17 @@ class StreamsTest(DynamoDBCase):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as page:
             return str(page.read().decode())
 
+    def await_trim(self, table: str) -> None:
+        wait_until(lambda: self.usage().get(table, {}).get("stream_trimmed"), WAIT_SECONDS,
+                   f"the stream of {table} is trimmed")
+
+    def await_trimming_pass(self, canary: Any) -> None:
+        """The trim of the table Canary shows that all streams were examined since."""
+        tags = {"ResourceArn": canary["StreamArn"].split("/stream/")[0],
+                "Tags": [{"Key": "covey:stream-retention-s", "Value": "1"}]}
+        self.assertEqual(self.link.send(request("TagResource", tags)).status, 200)
+        self.await_trim("Canary")
+
     def test_streams_are_outside_the_quotas_and_survive_a_full_keyspace(self) -> None:
         self.start(1)
         self.covey("keyspace", "alter", "dynamodb", "--max-mb", "2", "--table-max-mb", "Orders=1")
@@ -96,13 +115,31 @@ class StreamsTest(DynamoDBCase):
                   for i in range(8)]
         self.link.call("BatchWriteItem", RequestItems={"Other": writes})
         wait_until(lambda: self.usage()[""]["over_quota"], WAIT_SECONDS, "the keyspace is full")
-        # The trim of this stream shows that all streams were examined since.
-        tags = {"ResourceArn": canary["StreamArn"].split("/stream/")[0],
-                "Tags": [{"Key": "covey:stream-retention-s", "Value": "1"}]}
-        self.assertEqual(self.link.send(request("TagResource", tags)).status, 200)
-        wait_until(lambda: self.usage()["Canary"]["stream_trimmed"], WAIT_SECONDS, "a trim")
+        self.await_trimming_pass(canary)
         self.assertEqual(self.read(self.open(shard, "TRIM_HORIZON")), "abcdefghijk")
         self.assertFalse(self.usage()["Orders"]["stream_trimmed"])
+
+    def test_a_stream_is_trimmed_only_when_a_disk_is_near_its_reserve(self) -> None:
+        self.cluster = dynamodb_cluster(1)
+        self.own(self.cluster)
+        self.node = self.cluster["n1"]
+        disk = Disk(self.node.data)
+        self.assertEqual(disk.mount(900), "")
+        self.addCleanup(disk.close)
+        self.addCleanup(self.node.kill)
+        start_serving(self.cluster)
+        self.link = self.connect(self.node)
+        large, small, canary = map(self.create_with_stream, ("Large", "Small", "Canary"))
+        self.put("Small", "s")
+        self.put("Canary", "c")
+        # A tenth of the disk without its reserve holds 135 records.
+        for letter in "ab" * 72:
+            self.put("Large", letter)
+        self.await_trimming_pass(canary)
+        self.assertEqual(self.read(self.open(large, "TRIM_HORIZON")), "ab" * 72)
+        disk.shrink(300).inject()
+        self.await_trim("Large")
+        self.assertEqual(self.read(self.open(small, "TRIM_HORIZON")), "s")
 
     def test_a_stream_beyond_its_budget_alerts_and_fails_the_readers_that_lost(self) -> None:
         self.start(3)
@@ -139,4 +176,5 @@ class StreamsTest(DynamoDBCase):
 
 
 if __name__ == "__main__":
+    isolate("--mount")
     unittest.main()
