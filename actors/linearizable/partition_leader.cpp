@@ -156,6 +156,14 @@ void partition_leader::renew_when_repaired() {
     raft_.renew_term();
 }
 
+core::feed_settings partition_leader::feed_in_force() const {
+  auto result = settings_.feed;
+  if (result.is_on() && result.max_mb == core::feed_settings{}.max_mb
+      && host_.cramped_feeds.count(id_) == 0)
+    result.max_mb = core::max_feed_mb;
+  return result;
+}
+
 bool partition_leader::has_chores(uint64_t date_ms, bool may_expire,
                                   const core::eviction_limits& limits) const {
   if (*phase_ != phase::idle)
@@ -168,7 +176,7 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire,
   eviction.limits = limits;
   return executor == nullptr || has_session_chores()
          || executor->has_chores(date_ms, may_expire && settings_.standby == 0,
-                                 settings_.feed, settings_.split, eviction);
+                                 feed_in_force(), settings_.split, eviction);
 }
 
 bool partition_leader::expects_hits(const leader_work::task& x) const {
@@ -349,6 +357,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
     fence_index_ = raft_.group().entries.last_index();
   context.may_read_applied_rows = raft_.group().applied >= fence_index_;
   apply_settings(settings_, context);
+  context.feed = feed_in_force();
   // The limits are of an older epoch, whose quota may have been lower.
   if (settings.eviction.max_bytes != settings_.eviction.max_bytes)
     context.eviction.limits = {};

@@ -10,6 +10,7 @@
 #include "covey/actors/node/partition_report.hpp"
 
 #include <deque>
+#include <set>
 
 namespace covey {
 
@@ -69,6 +70,9 @@ public:
     std::shared_ptr<const std::vector<core::uuid>> members{};
     /// When the host last ticked.
     uint64_t ticked_us = 0;
+    /// The partitions whose feed must keep to the default size limit, because
+    /// of a size quota or a replica's disk. For the others it does not apply.
+    std::set<core::partition_id> cramped_feeds{};
   };
 
   /// `host` and `raft` outlive the leader, which serves.
@@ -146,6 +150,8 @@ private:
   /// False while writes wait for the write-out, or gather for the next sync.
   bool may_write(const std::vector<received_batch>& queue,
                  const turn_budget& budget) const;
+  /// The logged settings, with the size limit that applies now.
+  core::feed_settings feed_in_force() const;
   /// Whether the batches of the task are plain reads that probably find all
   /// their rows in memory.
   bool expects_hits(const leader_work::task& x) const;

@@ -76,6 +76,19 @@ core::host_context context_of(const core::placed_keyspace& ks,
   return result;
 }
 
+/// Whether the default size limit applies to the feed of this partition.
+bool has_cramped_feed(const core::keyspace& ks, const core::raft::node& raft,
+                      const core::cluster_view& view,
+                      const quota_gate* quotas) {
+  if (!ks.feed.is_on() || quotas == nullptr)
+    return false;
+  for (core::member_index m = 0; m < view.members(); ++m)
+    if (raft.group().entries.config().has_voter(core::voter_of(view.at(m)))
+        && quotas->is_short_of_room(m))
+      return true;
+  return ks.quota.max_mb != 0;
+}
+
 template <class ReplicaMap>
 void share_retained_bytes(ReplicaMap& replicas, core::log_retention& retention,
                           bool has_grown) {
@@ -395,6 +408,7 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
                        std::exchange(log_has_grown_, false));
   services_.ticked_us = now_us;
   services_.members = member_ids_;
+  services_.cramped_feeds.clear();
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
   core::raft::unfit_voters unfit;
@@ -408,6 +422,10 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
       x.replica->raft().set_unfit(unfit_);
     if (disk_has_changed)
       report_disk(id);
+    if (x.replica->raft().as_leader() != nullptr
+        && has_cramped_feed(*keyspace_of(id), x.replica->raft(), *view_,
+                            now.quotas))
+      services_.cramped_feeds.insert(id);
     auto& lag_ms = budget_.activity.expiry_lag_ms;
     lag_ms = std::max(lag_ms, x.replica->expiry_lag_ms(now.date_ms));
     majority_ms = std::min(majority_ms, tick_replica(id, x, now, hosts));

@@ -57,6 +57,16 @@ bool quota_gate::is_far_over(const core::placed_keyspace& ks) {
   return core::is_far_over_quota(meter(ks.id).total_bytes, ks.quota.max_mb);
 }
 
+bool quota_gate::is_short_of_room(core::member_index m) const {
+  const auto& peer = node_->cluster.peers[m];
+  // The last report of a member that is away can be hours old.
+  if (m != node_->self && !peer.up)
+    return false;
+  auto load = peer.told.get();
+  auto room = m == node_->self ? node_->disk.room.load() : load.disk_room;
+  return room <= (load.disk_used + load.disk_free) / 10;
+}
+
 void quota_gate::add_room(const core::placed_keyspace& ks, uint32_t partition,
                           core::eviction_settings& out) {
   auto& x = meter(ks.id);

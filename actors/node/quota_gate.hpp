@@ -28,6 +28,8 @@ public:
   /// Sets the part of `out` that is not logged. `ks` evicts keys.
   void add_room(const core::placed_keyspace& ks, uint32_t partition,
                 core::eviction_settings& out);
+  /// Whether the member is known to have less than a tenth of its disk left.
+  bool is_short_of_room(core::member_index m) const;
 
 private:
   keyspace_meter& meter(uint32_t keyspace);

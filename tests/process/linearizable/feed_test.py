@@ -1,6 +1,7 @@
 """The change feed, through covey changes."""
 
 import json
+import shutil
 import signal
 import threading
 from typing import Any
@@ -106,6 +107,20 @@ class SingleNodeTest(FeedCase):
         self.resume()
         wrong = covey("--keyspace", "copy", "changes", "--cursor-file", self.cursor)
         self.refused(wrong, 5, "cursor_lost")
+
+    def test_the_default_size_limit_applies_only_on_a_nearly_full_disk(self):
+        self.start(1, feed="both", partitions=1)
+        client = self.connect()
+        client.set("first", 0)
+        for number in range(650):
+            client.set("large", bytes([number % 256]) * 900_000)
+        self.assertEqual(len(self.changes("--key", "first")), 1)
+        node = self.cluster["n1"]
+        node.terminate()
+        node.knobs["storage.min-free-mb"] = (shutil.disk_usage(node.data).free >> 20) * 19 // 20
+        node.start()
+        wait_until(lambda: self.cluster.covey("changes", "--key", "first")[:2] == (0, b""),
+                   3 * WAIT_SECONDS, "the oldest record is trimmed")
 
 
 class ClusterTest(FeedCase):
