@@ -87,7 +87,28 @@ void table_jobs::poll(keyspace_archiver& points) {
     if (auto& x = jobs_[key.substr(prefix.size())];
         std::exchange(x.claim, claim) != claim)
       x.since = clock::now();
+  auto audit = [this] {
+    context_.problems.attempt("table backups of " + keyspace_, [this] {
+      try {
+        audit_.run();
+      } catch (const tool_error& error) {
+        // No restore can begin in a read-only keyspace or a standby.
+        if (error.code != errc::read_only)
+          throw;
+      }
+    });
+  };
   uint64_t point_ms = 0;
+  auto point_now = [&] {
+    if (point_ms == 0) {
+      point_ms = points.take_point_now();
+      // RestoreTableFromBackup waits for a point, and then finds its backup.
+      audit();
+    }
+    return point_ms;
+  };
+  if (audit_.is_due())
+    audit();
   for (auto i = jobs_.begin(); i != jobs_.end();) {
     auto& [subject, x] = *i;
     if (listed.count(prefix + subject) == 0 && !x.running.valid()) {
@@ -96,9 +117,7 @@ void table_jobs::poll(keyspace_archiver& points) {
       continue;
     }
     if (x.name.empty())
-      prepare(subject, x, [&] {
-        return point_ms != 0 ? point_ms : point_ms = points.take_point_now();
-      });
+      prepare(subject, x, point_now);
     ++i;
   }
   for (auto& [subject, x] : jobs_)

@@ -4,6 +4,7 @@
 
 #include "covey/client/archive/keyspace_archiver.hpp"
 #include "covey/client/archive/live_tables.hpp"
+#include "covey/client/archive/table_backup_audit.hpp"
 
 #include <future>
 
@@ -49,6 +50,7 @@ private:
   archive_context& context_;
   std::string keyspace_;
   live_tables tables_;
+  table_backup_audit audit_{context_, keyspace_, tables_};
   /// Begins the claims of this process.
   std::string holder_ = std::to_string(context_.kv.new_request_id().high) + ' ';
   /// By the key of the backup or table.

@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import shutil
 import time
 
 from botocore.exceptions import ClientError
@@ -170,11 +171,18 @@ class TablesTest(ArchiveCase):
         self.sdk.restore_table_from_backup(TargetTableName="Copy", BackupArn=arn)
         self.check_table("Copy", items)
         archiver.stop()
-        self.location = self.directory / "new"
+        old, self.location = self.location, self.directory / "new"
         archiver = self.start_archiver(self.cluster)
-        self.sdk.restore_table_from_backup(TargetTableName="Lost", BackupArn=arn)
-        wait_until(lambda: "Lost is dropped" in archiver.log(), WAIT_SECONDS, "the restore fails")
-        self.fails("ResourceNotFoundException", "describe_table", TableName="Lost")
+        wait_until(lambda: "no longer listed" in archiver.log(), WAIT_SECONDS, "it says so")
+        self.assertEqual(self.sdk.list_backups()["BackupSummaries"], [])
+        restore = "restore_table_from_backup"
+        self.fails("BackupNotFoundException", restore, TargetTableName="Lost", BackupArn=arn)
+
+        shutil.copytree(old / "tables", self.location / "tables")
+        self.sdk.restore_table_from_backup(TargetTableName="Moved", BackupArn=arn)
+        self.check_table("Moved", items)
+        max(self.location.glob("tables/dynamodb@*/*"), key=lambda x: x.suffix != ".json").unlink()
+        self.fails("BackupNotFoundException", restore, TargetTableName="Lost", BackupArn=arn)
 
     def test_a_second_archiver_leaves_the_jobs_to_the_first(self):
         self.start_archiver(self.cluster)

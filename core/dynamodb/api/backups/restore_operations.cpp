@@ -195,17 +195,20 @@ void handle_restore_backup(api_exchange& x, json_value request) {
   auto source = read_backup_arn(request.find("BackupArn"));
   x.require(source.table, table_right::read);
   x.require(target.name, table_right::admin);
-  find_backup(
-    x, source.table, source.id, [&x, target](const backup_record& backup) {
-      if (backup.state <= backup_record::kind::copying)
-        throw api_error{"BackupInUseException",
-                        "Backup is being created: " + backup.name};
-      auto table = restored_table(table_in_region(backup.table, x.who().region),
-                                  target.name, backup.data_ms);
-      table.restored.backup = backup.id;
-      table.restored.is_copy = backup.state == backup_record::kind::available;
-      begin_restore(x, target, std::move(table));
-    });
+  auto on_found = [&x, target](const backup_record& backup) {
+    if (backup.state <= backup_record::kind::copying)
+      throw api_error{"BackupInUseException",
+                      "Backup is being created: " + backup.name};
+    auto table = restored_table(table_in_region(backup.table, x.who().region),
+                                target.name, backup.data_ms);
+    table.restored.backup = backup.id;
+    table.restored.is_copy = backup.state == backup_record::kind::available;
+    begin_restore(x, target, std::move(table));
+  };
+  // Before the archiver reports a point, it hides the backups that it has lost.
+  await_new_point(x, [&x, source, on_found](bool) {
+    find_backup(x, source.table, source.id, on_found);
+  });
 }
 
 uint64_t checked_time(const restorable_times& times, uint64_t time_ms) {
