@@ -19,7 +19,7 @@ namespace covey::client {
 
 namespace {
 
-constexpr const char* export_data_folder = "data";
+constexpr const char* exports_folder = "AWSDynamoDB";
 /// Before compression. ImportTable reads up to 50,000 files.
 constexpr uint64_t max_export_file_bytes = 512 << 20;
 constexpr size_t export_chunk_bytes = 256 << 10;
@@ -59,7 +59,9 @@ void delete_gzip_stream(z_stream* x) {
 export_writer::export_writer(const std::string& directory)
   : store_(open_directory(directory)), started_ms_(export_clock_ms()),
     deflater_(new_gzip_stream(), delete_gzip_stream),
-    staged_(store_->stage(export_data_folder)) {
+    staged_(store_->stage(exports_folder)),
+    id_('0' + std::to_string(started_ms_) + '-'
+        + core::sha256_hex(directory).substr(0, 8)) {
   std::error_code reported_by_lock;
   std::filesystem::create_directories(
     std::filesystem::path{directory + '/'}.parent_path().parent_path(),
@@ -69,7 +71,11 @@ export_writer::export_writer(const std::string& directory)
     if (name != staged_ && name != "lost+found")
       throw tool_error{"'" + directory + "' is not empty; give a new directory",
                        tool_error::kind::usage};
-  store_->remove_all(staged_);
+  std::error_code error;
+  if (std::filesystem::remove_all(store_->path_of(staged_), error); error)
+    throw tool_error{"cannot delete '" + store_->path_of(staged_)
+                     + "': " + error.message()};
+  store_->write(staged_path("_started"), {}, true);
   open_file();
 }
 
@@ -79,14 +85,23 @@ export_writer::~export_writer() {
   std::filesystem::remove_all(store_->path_of(staged_), ignored);
 }
 
+std::string export_writer::staged_path(const std::string& name) const {
+  return staged_ + '/' + id_ + '/' + name;
+}
+
+std::string export_writer::final_path(const std::string& name) const {
+  return exports_folder + ('/' + id_ + '/' + name);
+}
+
 void export_writer::open_file() {
   constexpr size_t name_characters = 26;
   // As on AWS, the files of two exports never have the same name.
-  name_ = core::sha256_hex(store_->path_of(std::to_string(started_ms_)) + '/'
-                           + std::to_string(files_++))
-            .substr(0, name_characters)
+  name_ = "data/"
+          + core::sha256_hex(store_->path_of(std::to_string(started_ms_)) + '/'
+                             + std::to_string(files_++))
+              .substr(0, name_characters)
           + ".json.gz";
-  file_ = store_->create(staged_ + '/' + name_);
+  file_ = store_->create(staged_path(name_));
   file_items_ = 0;
   file_bytes_ = 0;
   deflateReset(deflater_.get());
@@ -117,29 +132,27 @@ void export_writer::compress(bool ends_file) {
     deflate(&stream, ends_file ? Z_FINISH : Z_NO_FLUSH);
     auto size = output.size() - stream.avail_out;
     if (std::fwrite(output.data(), 1, size, file_.get()) != size)
-      fail_export_file("write", store_->path_of(staged_ + '/' + name_));
+      fail_export_file("write", store_->path_of(staged_path(name_)));
   } while (stream.avail_out == 0);
   pending_.clear();
 }
 
 void export_writer::close_file() {
   compress(true);
-  auto path = staged_ + '/' + name_;
-  store_->commit(path, file_.get());
+  store_->commit(staged_path(name_), file_.get());
   file_.reset();
   bytes_ += file_bytes_;
-  auto md5 = md5_of(path);
+  auto md5 = md5_of(name_);
   listing_ += nlohmann::ordered_json{{"itemCount", file_items_},
                                      {"md5Checksum", core::base64_encode(md5)},
                                      {"etag", absl::BytesToHexString(md5)},
-                                     {"dataFileS3Key",
-                                      export_data_folder + ('/' + name_)}}
+                                     {"dataFileS3Key", final_path(name_)}}
                 .dump()
               + '\n';
 }
 
 std::string export_writer::md5_of(const std::string& name) const {
-  auto path = store_->path_of(name);
+  auto path = store_->path_of(staged_path(name));
   file_ptr file{std::fopen(path.c_str(), "rbe")};
   auto result = file ? network::md5_and_sha256(file.get()).first : "";
   if (!file || std::ferror(file.get()) != 0)
@@ -152,19 +165,18 @@ std::string export_writer::md5_of(const std::string& name) const {
 
 void export_writer::write_manifest(const std::string& stem,
                                    const std::string& text) {
-  store_->write(stem + ".json", text, true);
-  store_->write(stem + ".md5", absl::BytesToHexString(md5_of(stem + ".json")),
-                true);
+  store_->write(staged_path(stem + ".json"), text, true);
+  // AWS's guide names these files ".checksum", but its exports have ".md5".
+  store_->write(staged_path(stem + ".md5"),
+                core::base64_encode(md5_of(stem + ".json")), true);
 }
 
 void export_writer::finish(const export_source& source) {
   close_file();
-  store_->publish(export_data_folder);
   write_manifest("manifest-files", listing_);
-  auto id = '0' + std::to_string(started_ms_) + '-' + name_.substr(0, 8);
   nlohmann::ordered_json summary{
     {"version", "2020-06-30"},
-    {"exportArn", source.table_arn + "/export/" + id},
+    {"exportArn", source.table_arn + "/export/" + id_},
     {"startTime", time_text(started_ms_)},
     {"endTime", time_text(export_clock_ms())},
     {"tableArn", source.table_arn},
@@ -174,12 +186,13 @@ void export_writer::finish(const export_source& source) {
     {"s3Prefix", nullptr},
     {"s3SseAlgorithm", nullptr},
     {"s3SseKmsKeyId", nullptr},
-    {"manifestFilesS3Key", "manifest-files.json"},
+    {"manifestFilesS3Key", final_path("manifest-files.json")},
     {"billedSizeBytes", bytes_},
     {"itemCount", items_},
     {"outputFormat", "DYNAMODB_JSON"},
     {"exportType", "FULL_EXPORT"}};
   write_manifest("manifest-summary", summary.dump() + '\n');
+  store_->publish(exports_folder);
 }
 
 } // namespace covey::client

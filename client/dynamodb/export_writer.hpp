@@ -16,8 +16,9 @@ struct export_source {
   uint64_t time_ms = 0;
 };
 
-/// The data files get their folder only when all are complete, so no importer
-/// can take a part of the table for the whole. Failures throw `tool_error`.
+/// Writes AWSDynamoDB/ID/ as AWS does. The folder gets that name only when it
+/// is complete, so no importer can take a part of the table for the whole.
+/// Failures throw `tool_error`.
 class export_writer {
 public:
   /// The directory must be empty, or have only the files of a killed export.
@@ -41,14 +42,18 @@ private:
   void compress(bool ends_file);
   void close_file();
   void write_manifest(const std::string& stem, const std::string& text);
-  /// Of a file in the directory.
+  /// Of a file in the export's folder, before and after `finish`.
+  std::string staged_path(const std::string& name) const;
+  std::string final_path(const std::string& name) const;
+  /// Of a file in the export's folder.
   std::string md5_of(const std::string& name) const;
 
   std::unique_ptr<object_store> store_;
   const uint64_t started_ms_;
   std::unique_ptr<z_stream_s, void (*)(z_stream_s*)> deflater_;
-  /// Where the data files are until `finish`.
+  /// Stands for AWSDynamoDB until `finish`.
   std::string staged_;
+  std::string id_;
   uint64_t items_ = 0;
   uint64_t bytes_ = 0;
   size_t files_ = 0;
@@ -57,6 +62,7 @@ private:
 
   // Of the data file that is open.
   file_ptr file_;
+  /// Within the export's folder.
   std::string name_;
   /// Lines that are not compressed yet.
   std::string pending_;

@@ -98,20 +98,23 @@ class ExportTest(DynamoDBCase):
 
     def check_export(self, items: list[Any]) -> Any:
         """Returns the summary."""
+        (folder,) = self.out.glob("*/*")
+        self.assertEqual((folder / "_started").read_bytes(), b"")
         for name in "manifest-summary", "manifest-files":
-            digest = hashlib.md5((self.out / f"{name}.json").read_bytes())
-            self.assertEqual((self.out / f"{name}.md5").read_text(), digest.hexdigest())
-        summary = json.loads((self.out / "manifest-summary.json").read_text())
+            digest = hashlib.md5((folder / f"{name}.json").read_bytes()).digest()
+            self.assertEqual((folder / f"{name}.md5").read_bytes(), base64.b64encode(digest))
+        summary = json.loads((folder / "manifest-summary.json").read_text())
+        self.assertEqual(folder, self.out / "AWSDynamoDB" / summary["exportArn"].split("/")[-1])
         self.assertEqual((summary["itemCount"], summary["outputFormat"], summary["exportType"]),
                          (len(items), "DYNAMODB_JSON", "FULL_EXPORT"))
         listing = (self.out / summary["manifestFilesS3Key"]).read_text().splitlines()
         files = {self.out / x["dataFileS3Key"]: x for x in map(json.loads, listing)}
-        self.assertEqual(set(files), set((self.out / "data").iterdir()))
+        self.assertEqual(set(files), set((folder / "data").iterdir()))
         for path, entry in files.items():
             content = path.read_bytes()
             self.assertEqual(base64.b64decode(entry["md5Checksum"]), hashlib.md5(content).digest())
             self.assertEqual(entry["itemCount"], gzip.decompress(content).count(b"\n"))
-        self.assertEqual(read_as_import_table(self.out / "data"), items)
+        self.assertEqual(read_as_import_table(folder / "data"), items)
 
         self.link.call("CreateTable", TableName="Copy", **KEYS)
         self.addCleanup(self.link.call, "DeleteTable", TableName="Copy")
@@ -147,7 +150,7 @@ class ExportTest(DynamoDBCase):
         exported = datetime.datetime.fromisoformat(summary["exportTime"]).timestamp()
         self.assertTrue(before - 2 <= exported <= time.time(), summary)
         self.refused(self.export(*self.endpoint), USAGE, "is not empty")
-        self.assertEqual(read_as_import_table(self.out / "data"), ITEMS)
+        self.assertEqual(read_as_import_table(*self.out.glob("*/*/data")), ITEMS)
 
     def test_both_importers_read_the_export_of_a_backup(self) -> None:
         backups = self.back_up()
