@@ -17,6 +17,7 @@ constexpr const char* trigger_footer
 in order for each item. A batch is retried until the reply is a success, and the
 reply may list batchItemFailures. The position is stored in a table. Of several
 copies with the same TABLE and --name, one delivers and the others stand by.
+A copy with another URL is refused.
 Exit codes: 0 interrupted or removed, 1 nothing to remove, 3 the endpoint is
 unavailable, 5 the trigger is refused or records are lost.
 Examples:
@@ -70,6 +71,10 @@ void add_delivery_options(CLI::App& command, CLI::Option* post,
                     + std::to_string(range.second) + " (default "
                     + std::to_string(value) + ')');
   };
+  add_text("--replaces", out.replaced_url, "URL",
+           "The function has moved: continue the trigger that posted\n"
+           "to this URL")
+    ->check(check_function_url);
   add_text("--start", out.start, "POSITION",
            "Where a new trigger begins: TRIM_HORIZON (default), LATEST,\n"
            "an RFC 3339 time, or an age such as 2h")

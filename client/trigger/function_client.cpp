@@ -43,6 +43,12 @@ std::vector<std::string> read_headers_file(const std::string& path) {
   for (auto untrimmed : absl::StrSplit(*text, '\n')) {
     ++number;
     std::string line{absl::StripAsciiWhitespace(untrimmed)};
+    // A comment would hide the lines after it.
+    if (line.find('\r') != std::string::npos)
+      throw tool_error{"line " + std::to_string(number)
+                         + " of --headers-file ends with CR alone; save the "
+                           "file with LF or CRLF",
+                       tool_error::kind::usage};
     if (line.empty() || line.front() == '#')
       continue;
     // The line may hold a secret.
@@ -52,6 +58,11 @@ std::vector<std::string> read_headers_file(const std::string& path) {
                        tool_error::kind::usage};
     result.push_back(std::move(line));
   }
+  if (result.empty())
+    throw tool_error{"--headers-file " + path
+                       + " has no header; add a line 'Name: value', or omit "
+                         "the option",
+                     tool_error::kind::usage};
   return result;
 }
 
@@ -101,8 +112,7 @@ void function_client::renew_headers() {
       !std::filesystem::is_regular_file(headers_file_, missing))
     return;
   try {
-    if (auto lines = read_headers_file(headers_file_); !lines.empty())
-      set_headers(lines);
+    set_headers(read_headers_file(headers_file_));
   } catch (const tool_error&) {
     // The file may be half written.
     return;

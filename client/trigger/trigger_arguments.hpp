@@ -18,6 +18,9 @@ struct trigger_arguments : common_arguments {
   std::string start = "TRIM_HORIZON";
   // The function.
   std::string url;
+  /// The trigger's earlier URL, whose position `url` may take over. May be
+  /// empty.
+  std::string replaced_url;
   std::string url_ca_file;
   std::string headers_file;
   uint32_t post_timeout_s = 60;

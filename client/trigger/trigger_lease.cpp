@@ -29,6 +29,20 @@ bool is_refused_lease_call(const dynamodb_response& x) {
          && x.error_type != lease_conflict;
 }
 
+/// Two functions with one checkpoint would each get only a part of the records.
+void check_function(const trigger_arguments& given, const std::string& stored) {
+  using core::dynamodb::function_name;
+  if (stored.empty() || stored == function_name(given.url)
+      || (!given.replaced_url.empty()
+          && stored == function_name(given.replaced_url)))
+    return;
+  throw tool_error{"the trigger " + given.trigger() + " posts to " + stored
+                     + ". Give a second function its own --name. If the first "
+                       "one has moved, add --replaces '"
+                     + stored + "'",
+                   tool_error::kind::rejected};
+}
+
 } // namespace
 
 uint64_t lease_clock_ms() {
@@ -100,6 +114,8 @@ bool trigger_lease::acquire(const std::function<checkpoint()>& first) {
                            "repeat the command with a suitable --start",
                        tool_error::kind::rejected};
     has_existed_ = seen.has_value();
+    if (seen)
+      check_function(given_, seen->function);
     if (seen && seen->holder != own_name_
         && !watch.has_ended(*seen, lease_clock_ms())) {
       if (std::exchange(awaited, seen->holder) != seen->holder)
@@ -109,6 +125,7 @@ bool trigger_lease::acquire(const std::function<checkpoint()>& first) {
     }
     held_ = seen ? *seen : first();
     held_.holder = own_name_;
+    held_.function = core::dynamodb::function_name(given_.url);
     held_.lease_ms = uint64_t{given_.lease_s} * 1000;
     ++held_.revision;
     ++held_.term;

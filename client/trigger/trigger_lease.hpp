@@ -23,7 +23,7 @@ public:
 
   /// Waits until no other copy holds the lease, and takes it. `first` gives the
   /// stream and position of a new trigger. False after an interrupt. Throws a
-  /// `tool_error`.
+  /// `tool_error`, also if the trigger belongs to another function.
   bool acquire(const std::function<checkpoint()>& first);
   /// As it was last sent.
   const checkpoint& held() const {

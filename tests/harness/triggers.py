@@ -63,7 +63,7 @@ class Function:
                     self.close_connection = True
                     return
                 self.send_response(status)
-                for name, value in (headers | {"Content-Length": str(len(body))}).items():
+                for name, value in (headers | {"Content-Length": str(len(body.encode()))}).items():
                     self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(body.encode())

@@ -1,6 +1,7 @@
 #include "covey/core/dynamodb/trigger/checkpoint.hpp"
 
 #include "covey/core/base/parsing.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/client/response_members.hpp"
 #include "covey/core/dynamodb/trigger/item_members.hpp"
 
@@ -74,6 +75,7 @@ json_writer begin_checkpoint_put(const checkpoint_address& at,
   write_number_attribute(out, "term", x.term);
   write_number_attribute(out, "lease_ms", x.lease_ms);
   write_text_attribute(out, "stream", x.stream_arn);
+  write_text_attribute(out, "function", x.function);
   write_number_attribute(out, "delivered", x.progress.delivered);
   write_number_attribute(out, "set_aside", x.progress.set_aside);
   write_number_attribute(out, "since_ms", x.progress.position.since_ms);
@@ -96,6 +98,25 @@ std::string end_with_lease_condition(json_writer out,
 
 } // namespace
 
+std::string function_name(std::string_view url) {
+  constexpr std::string_view hash_mark = "sha256-";
+  constexpr size_t hash_digits = 12;
+  auto query = take_until(url, "#");
+  std::string result{take_until(query, "?")};
+  auto host = result.find("//") + 2;
+  auto path = std::min(result.find('/', host), result.size());
+  if (path == result.size())
+    result += '/';
+  if (auto at = result.rfind('@', path); at != std::string::npos)
+    result.erase(host, at + 1 - host);
+  if (query.empty())
+    return result;
+  if (query.rfind(hash_mark, 0) == 0)
+    return result.append("?").append(query);
+  return result.append("?").append(hash_mark).append(
+    sha256_hex(query).substr(0, hash_digits));
+}
+
 std::string read_checkpoint_request(const checkpoint_address& at) {
   auto out = begin_checkpoint_key(at);
   return out.name("ConsistentRead").boolean(true).end_object().take();
@@ -115,7 +136,8 @@ std::optional<trigger_checkpoint> parse_checkpoint(std::string_view response) {
     std::min(read_number_attribute(*found, "lease_ms"), max_trigger_lease_ms),
     read_text_attribute(*found, "stream"),
     {read_stream_position(*found), read_number_attribute(*found, "delivered"),
-     read_number_attribute(*found, "set_aside")}};
+     read_number_attribute(*found, "set_aside")},
+    found->find("function") ? read_text_attribute(*found, "function") : ""};
 }
 
 std::string take_lease_request(const checkpoint_address& at,

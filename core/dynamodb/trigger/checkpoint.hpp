@@ -1,5 +1,5 @@
 // A trigger's checkpoint and lease, which are one item of a table
-// (docs/reference/triggers.md).
+// (docs/how-to/triggers.md).
 
 #pragma once
 
@@ -30,7 +30,14 @@ struct trigger_checkpoint {
   uint64_t lease_ms = 0;
   std::string stream_arn{};
   trigger_progress progress{};
+  /// The `function_name` of the URL that gets the records. Release 0.6 leaves
+  /// it empty.
+  std::string function{};
 };
+
+/// The URL without its secrets: it has no user or password, and a hash in place
+/// of its query. The name of a name is the name itself.
+std::string function_name(std::string_view url);
 
 /// Of GetItem.
 std::string read_checkpoint_request(const checkpoint_address& at);

@@ -1,6 +1,7 @@
 #include "covey/core/dynamodb/trigger/function_reply.hpp"
 
 #include "covey/core/base/printable.hpp"
+#include "covey/core/base/text.hpp"
 #include "covey/core/dynamodb/values/json_value.hpp"
 
 #include <algorithm>
@@ -26,22 +27,44 @@ bool spares_records(long status) {
          || std::count(std::begin(statuses), std::end(statuses), status) > 0;
 }
 
+/// The members that are not null and have this name in any spelling, such as
+/// errorType, ErrorType or error_type. A function's language decides that, and
+/// AWS's sample for Go has capitals.
+std::vector<json_value> members_like(json_value object,
+                                     std::string_view lower_case) {
+  std::vector<json_value> result;
+  object.for_each_member([&](std::string_view name, json_value x) {
+    auto letters = lower(name);
+    letters.erase(std::remove(letters.begin(), letters.end(), '_'),
+                  letters.end());
+    if (letters == lower_case && x.what() != json_value::kind::null)
+      result.push_back(x);
+  });
+  return result;
+}
+
 /// The Runtime Interface Emulator sends a runtime's error without the header,
-/// and often with the status 200.
+/// and often with the status 200. A success may have these members empty.
 bool is_runtime_error(json_value reply) {
-  return reply.what() == json_value::kind::object
-         && (reply.find("errorMessage") || reply.find("errorType"));
+  if (reply.what() != json_value::kind::object)
+    return false;
+  for (const auto* name : {"errormessage", "errortype"})
+    for (auto x : members_like(reply, name))
+      if (x.what() != json_value::kind::string || !x.as_string().empty())
+        return true;
+  return false;
 }
 
 /// Throws an `api_error` if a member has the wrong type.
 batch_outcome read_item_failures(json_value reply,
                                  const std::vector<std::string>& numbers) {
   auto first = numbers.size();
-  if (auto failures = reply.find("batchItemFailures"))
-    failures->for_each_element([&](json_value failure) {
-      auto id = failure.find("itemIdentifier");
-      auto i = id ? std::find(numbers.begin(), numbers.end(), id->as_string())
-                  : numbers.end();
+  for (auto failures : members_like(reply, "batchitemfailures"))
+    failures.for_each_element([&](json_value failure) {
+      auto ids = members_like(failure, "itemidentifier");
+      auto i = ids.size() == 1
+                 ? std::find(numbers.begin(), numbers.end(), ids[0].as_string())
+                 : numbers.end();
       if (i == numbers.end())
         refuse("no record of the batch has this sequence number");
       first = std::min(first, static_cast<size_t>(i - numbers.begin()));
@@ -64,7 +87,11 @@ bool is_failure_text(std::string_view body) {
 batch_outcome outcome_of(const function_response& response,
                          const std::vector<std::string>& sequence_numbers) {
   using kind = batch_outcome::kind;
-  const auto& body = response.body;
+  std::string_view body = response.body;
+  // Some libraries of .NET begin with a byte order mark.
+  if (constexpr std::string_view mark = "\xef\xbb\xbf";
+      body.rfind(mark, 0) == 0)
+    body.remove_prefix(mark.size());
   if (response.status == 0)
     return failed_batch("no response from the function", body,
                         response.was_sent ? kind::failure : kind::unavailable);

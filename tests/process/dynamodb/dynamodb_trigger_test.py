@@ -143,6 +143,11 @@ class TriggerTest(SdkCase):
             (Reply(204), done),
             (Reply(200, "OK"), done),
             (lambda x: failures(x[2], x[1]), [["b"], ["c"]]),
+            (lambda x: {"BatchItemFailures": [{"ItemIdentifier": x[2]}]}, [["c"]]),
+            (lambda x: {"batch_item_failures": [{"item_identifier": x[2]}]}, [["c"]]),
+            (lambda x: Reply(200, "\ufeff" + json.dumps(failures(x[2]))), [["c"]]),
+            ({"errorMessage": "", "errorType": None}, done),
+            ({"errorMessage": "", "errorType": "Exception"}, again),
             (failures(""), again),
             (failures(None), again),
             (failures("1"), again),
@@ -170,6 +175,25 @@ class TriggerTest(SdkCase):
                 item = self.db.get_item(TableName="covey-triggers", Key=key, ConsistentRead=True)
                 self.assertEqual(item["Item"]["delivered"], {"N": "3"})
                 self.done(self.command("--name", f"case{number}", "--remove"))
+
+    def test_a_second_function_does_not_take_the_records_of_the_first(self) -> None:
+        mail, billing = self.function(), self.function()
+        plain = mail.url
+        mail.url = plain.replace("//", "//user:secret@") + "?token=secret"
+        self.put("a")
+        first = self.start(mail)
+        self.wait_for_id(first, mail, "a")
+        self.refused(self.command("--post", billing.url), REJECTED, plain, "--name")
+        first.stop()
+        self.put("b")
+        for options in [plain + "?other"], [billing.url, "--replaces", plain + "/other"]:
+            outcome = self.command("--post", *options)
+            self.refused(outcome, REJECTED, "--replaces")
+        self.assertNotIn("secret", outcome.err + str(scan(self.db, "covey-triggers")))
+        moved = self.start(billing, "--replaces", outcome.err.split("'")[1])
+        self.wait_for_id(moved, billing, "b")
+        self.assertEqual((mail.batches(), billing.batches()), ([["a"]], [["b"]]))
+        self.refused(self.command("--post", mail.url), REJECTED, billing.url)
 
     def test_only_the_failing_records_of_a_batch_are_set_aside(self) -> None:
         ids = ["a", "b", "c", "poison1", "d", "e", "poison2", "poison3", "f"]
@@ -232,7 +256,8 @@ class TriggerTest(SdkCase):
         self.put("new")
         for name in starts:
             function = self.function()
-            trigger = self.start(function, "--name", name, "--start=LATEST")
+            trigger = self.start(function, "--name", name, "--start=LATEST",
+                                 "--replaces", absent.url)
             self.wait_for_id(trigger, function, "new")
             self.assertEqual(function.batches(), [["old", "new"] if name == "age" else ["new"]])
 
@@ -258,7 +283,7 @@ class TriggerTest(SdkCase):
 
         wait_until(is_trimmed, 2 * WAIT_SECONDS, "the stream is trimmed")
         for name in "reader", "stuck", "reader":
-            outcome = self.command("--post", function.url, "--name", name)
+            outcome = self.command("--post", function.url, "--name", name, "--replaces", absent.url)
             self.refused(outcome, REJECTED, "trimmed", f"--name {name} --remove")
         self.assertEqual(function.batches(), [["a"]])
         wait_until(lambda: self.metric("failing") == 1, WAIT_SECONDS, "the error is reported")
