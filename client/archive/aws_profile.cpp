@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <unistd.h>
+#include <vector>
 
 namespace covey::client {
 
@@ -21,20 +22,31 @@ std::string value_of_setting(std::string_view text) {
   return is_quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-/// The config file puts the word "profile" before a name.
-bool is_header_of_profile(std::string_view line, const std::string& profile) {
-  auto name = ini::trimmed(line.substr(1, line.find(']') - 1));
-  if (name.rfind("profile ", 0) == 0)
-    name = value_of_setting(name.substr(std::strlen("profile ")));
-  return name == profile;
+/// A shell runs the command of a credential_process, and needs its quotes.
+std::string value_of_named_setting(const std::string& name,
+                                   std::string_view text) {
+  return name == "credential_process" ? ini::trimmed(text)
+                                      : value_of_setting(text);
 }
 
-aws_settings parse_aws_settings(std::string_view text,
-                                const std::string& profile) {
-  aws_settings result;
+/// By header, such as "x" or "profile x". The settings before the first header
+/// have an empty one.
+using aws_sections = std::map<std::string, aws_settings>;
+
+std::string header_of_section(std::string_view line) {
+  constexpr std::string_view word = "profile";
+  auto name = ini::trimmed(line.substr(1, line.find(']') - 1));
+  if (name.rfind(word, 0) != 0 || name.find_first_of(" \t") != word.size())
+    return name;
+  return "profile " + value_of_setting(name.substr(word.size()));
+}
+
+aws_sections parse_aws_sections(std::string_view text) {
+  aws_sections result;
+  auto* section = &result[""];
   // The lines below a name without a value are those of one service.
   size_t nested_after = SIZE_MAX;
-  for (auto is_wanted = true; !text.empty();) {
+  while (!text.empty()) {
     auto line = core::take_until(text, "\r\n");
     auto indent = line.find_first_not_of(" \t");
     if (indent == std::string_view::npos || indent > nested_after
@@ -42,18 +54,33 @@ aws_settings parse_aws_settings(std::string_view text,
       continue;
     nested_after = SIZE_MAX;
     if (line[indent] == '[') {
-      is_wanted = is_header_of_profile(line.substr(indent), profile);
+      section = &result[header_of_section(line.substr(indent))];
       continue;
     }
-    auto name = ini::trimmed(core::take_until(line, "=:"));
+    auto name = core::lower(ini::trimmed(core::take_until(line, "=:")));
     if (name.rfind("export ", 0) == 0)
       name = ini::trimmed(name.substr(std::strlen("export ")));
-    if (auto value = value_of_setting(line); value.empty())
+    if (auto value = value_of_named_setting(name, line); value.empty())
       nested_after = indent;
-    else if (is_wanted)
-      result[core::lower(name)] = value;
+    else
+      (*section)[name] = value;
   }
   return result;
+}
+
+/// The settings under the first of `headers` that the file has, or else those
+/// before all headers. Sections are never mixed, so neither are two keys.
+aws_settings read_aws_section(const std::string& path,
+                              const std::vector<std::string>& headers) {
+  std::string error;
+  auto text = ini::read_text_file(path, error);
+  if (!text)
+    throw tool_error{error};
+  auto sections = parse_aws_sections(*text);
+  for (const auto& header : headers)
+    if (auto i = sections.find(header); i != sections.end())
+      return i->second;
+  return sections[""];
 }
 
 } // namespace
@@ -74,26 +101,28 @@ std::string aws_profile_name() {
 
 aws_settings read_aws_file(const std::string& path,
                            const std::string& profile) {
-  std::string error;
-  auto text = ini::read_text_file(path, error);
-  if (!text)
-    throw tool_error{error};
-  return parse_aws_settings(*text, profile);
+  return read_aws_section(path, {profile, "profile " + profile});
 }
 
 aws_settings read_aws_profile(const std::string& profile) {
-  auto read = [&profile](const char* variable, const char* usual) {
+  auto read = [](const char* variable, const char* usual,
+                 const std::vector<std::string>& headers) {
     auto path = environment_value(variable);
     if (path.empty())
       path = usual;
     if (path.rfind("~/", 0) == 0)
       path.replace(0, 1, environment_value("HOME"));
     // A service may be unable to enter the home of its user.
-    return ::access(path.c_str(), F_OK) == 0 ? read_aws_file(path, profile)
+    return ::access(path.c_str(), F_OK) == 0 ? read_aws_section(path, headers)
                                              : aws_settings{};
   };
-  auto result = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");
-  auto config = read("AWS_CONFIG_FILE", "~/.aws/config");
+  auto result
+    = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials", {profile});
+  // In the config file, only the default profile may lack the word "profile".
+  std::vector<std::string> headers{"profile " + profile};
+  if (profile == "default")
+    headers.push_back(profile);
+  auto config = read("AWS_CONFIG_FILE", "~/.aws/config", headers);
   // As in AWS's tools, a key in the config file is the last choice.
   if (result.count("aws_access_key_id") + result.count("credential_process")
         + config.count("credential_process")

@@ -80,8 +80,6 @@ void set_connection_options(CURL* curl, const http_request& x) {
     curl_easy_setopt(curl, CURLOPT_CAINFO, x.tls.ca_file.c_str());
     curl_easy_setopt(curl, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
-  if (x.accepts_any_name)
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
   if (!x.tls.certificate.empty()) {
     curl_easy_setopt(curl, CURLOPT_SSLCERT, x.tls.certificate.c_str());
     curl_easy_setopt(curl, CURLOPT_SSLKEY, x.tls.key.c_str());

@@ -40,8 +40,6 @@ struct http_request {
   aws_signature signature{};
   /// A `ca_file` replaces the system's CAs, as it does in AWS's tools.
   network::tls_files tls{};
-  /// The CA's signature suffices, whatever names the certificate has.
-  bool accepts_any_name = false;
   /// Whether variables such as $https_proxy apply.
   bool uses_proxy = true;
   /// Resets the connection when it closes. Otherwise the kernel goes on sending

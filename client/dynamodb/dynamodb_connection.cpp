@@ -64,6 +64,12 @@ dynamodb_response dynamodb_response_of(http_response x,
       return {call_result::success, std::move(x.body)};
     case http_failure::too_long:
       return {call_result::refused, x.cause};
+    case http_failure::untrusted:
+      return {call_result::untrusted,
+              x.cause
+                + " (the certificate needs a trusted CA and the URL's "
+                  "host name; 'covey certs DIR --renew --host NAME' adds "
+                  "a name to covey's)"};
     case http_failure::not_http:
       return {call_result::lost, "the response is not in DynamoDB's protocol"};
     default:
@@ -133,8 +139,10 @@ dynamodb_response dynamodb_connection::call(std::string_view operation,
     // A node that throttles still works.
     if (x.error_type.empty() || x.error_type == "InternalServerError")
       to_.first_url->compare_exchange_strong(failed_url, current_url_);
-    auto may_retry = x.what == call_result::transient || is_confirmed
-                     || attempt < to_.urls.size();
+    // A certificate that has never been accepted does not pass by itself.
+    auto may_pass = x.what != call_result::untrusted || *to_.has_served;
+    auto may_retry = x.what == call_result::transient
+                     || (is_confirmed && may_pass) || attempt < to_.urls.size();
     if (!may_retry || !retries.pause(is_stopped_))
       return x;
     if (to_.on_retries && next_report.time_left().count() < 0) {
@@ -185,7 +193,6 @@ dynamodb_response dynamodb_connection::send(std::string_view operation,
   request.tls = to_.tls;
   if (request.tls.ca_file.empty())
     request.tls.ca_file = environment_value("AWS_CA_BUNDLE");
-  request.accepts_any_name = to_.accepts_any_name;
   request.uses_proxy = to_.is_aws;
   request.discards_unsent = true;
   request.max_response_bytes = max_response_bytes;

@@ -13,6 +13,8 @@ struct dynamodb_response {
     success,
     /// No response arrived.
     lost,
+    /// The certificate has another CA, or lacks the URL's host name.
+    untrusted,
     /// The endpoint is overloaded or unavailable.
     transient,
     /// A retry would get the same error.

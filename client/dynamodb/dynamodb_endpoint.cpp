@@ -1,8 +1,7 @@
 #include "covey/client/dynamodb/dynamodb_endpoint.hpp"
 
 #include "covey/client/common/tool_error.hpp"
-
-#include <regex>
+#include "covey/core/dynamodb/client/aws_endpoint.hpp"
 
 namespace covey::client {
 
@@ -23,19 +22,35 @@ std::string configured_region(const std::string& profile) {
 
 /// Sets what follows from a name of AWS's service.
 void apply_aws_name(dynamodb_endpoint& x) {
-  static const std::regex name{
-    R"(https?://(?:[a-z0-9-]+\.)?(?:dynamodb|dynamodb-fips|ddb)\.([a-z0-9-]+))"
-    R"(\.(?:vpce\.)?(amazonaws\.com(?:\.cn)?|api\.aws)(?::[0-9]+)?)"};
-  std::smatch parts;
-  x.is_aws = std::regex_match(x.urls.front(), parts, name);
-  if (!x.is_aws)
-    return;
-  if (x.region.empty())
-    x.region = parts[1];
-  if (x.streams_url.empty())
-    x.streams_url
-      = "https://streams.dynamodb." + parts[1].str() + '.'
-        + (parts[2] == "api.aws" ? "amazonaws.com" : parts[2].str());
+  auto aws = core::dynamodb::parse_aws_endpoint(x.urls.front());
+  x.is_aws = aws.has_value();
+  if (aws && x.region.empty())
+    x.region = aws->region;
+  if (aws && x.streams_url.empty())
+    x.streams_url = aws->streams_url;
+}
+
+/// Throws if the user has named a key, although none was found. Requests
+/// without a signature would silently have no user and no region.
+void check_that_no_key_is_meant(const endpoint_options& given) {
+  auto is_set = [](const char* variable) {
+    return !environment_value(variable).empty();
+  };
+  if (given.profile.empty()
+      && (is_set("AWS_ACCESS_KEY_ID") || is_set("AWS_SECRET_ACCESS_KEY")))
+    throw no_access_key{
+      "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together"};
+  auto profile = given.profile.empty() ? aws_profile_name() : given.profile;
+  auto settings = read_aws_profile(profile);
+  if (!given.profile.empty() || (settings.empty() && profile != "default")
+      || settings.count("aws_access_key_id") != 0
+      || settings.count("aws_secret_access_key") != 0)
+    throw no_access_key{
+      "profile " + profile
+      + (given.profile.empty() && profile != "default" ? " of AWS_PROFILE" : "")
+      + " has no access key; check its name, and [" + profile
+      + "] in ~/.aws/credentials or [profile " + profile
+      + "] in ~/.aws/config"};
 }
 
 } // namespace
@@ -54,9 +69,7 @@ dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
   apply_aws_name(result);
   if (result.region.empty())
     result.region = configured_region(given.profile);
-  auto uses_cluster_tls = !given.tls.any() && !result.is_aws;
-  result.tls = uses_cluster_tls ? global.tls : given.tls;
-  result.accepts_any_name = uses_cluster_tls && !global.tls.ca_file.empty();
+  result.tls = given.tls.any() || result.is_aws ? given.tls : global.tls;
   result.timeout = global.request.timeout;
   result.retry_limit = timeouts_per_call * result.timeout;
   result.credentials = std::make_shared<credential_source>(
@@ -66,11 +79,7 @@ dynamodb_endpoint resolve_endpoint(const endpoint_options& given,
   } catch (const no_access_key&) {
     if (!given.credentials_file.empty())
       throw;
-    if (!given.profile.empty())
-      throw no_access_key{
-        "profile " + given.profile
-        + " has no access key; check its name, and "
-          "~/.aws/credentials or $AWS_SHARED_CREDENTIALS_FILE"};
+    check_that_no_key_is_meant(given);
     if (result.is_aws)
       throw no_access_key{result.urls.front()
                           + " needs an access key; set AWS_ACCESS_KEY_ID and "

@@ -19,8 +19,6 @@ struct dynamodb_endpoint {
   std::string region{};
   bool is_aws = false;
   network::tls_files tls{};
-  /// The signature of `tls.ca_file` suffices, as in covey's other commands.
-  bool accepts_any_name = false;
   /// Null: requests are not signed.
   std::shared_ptr<credential_source> credentials{};
   /// Bounds each wait for the endpoint.

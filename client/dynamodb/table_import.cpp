@@ -26,7 +26,6 @@ dynamodb_endpoint endpoint_of(const import_arguments& opts) {
   // No data centre is likely to have this name, so every table is found.
   dynamodb_endpoint result{{given.url}, {}, "any-region"};
   result.tls = opts.tls;
-  result.accepts_any_name = true;
   if (!given.key.id.empty())
     result.credentials = std::make_shared<credential_source>(
       s3_credentials{given.key.id, given.key.secret, {}});

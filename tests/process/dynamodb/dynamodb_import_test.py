@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import signal
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -33,7 +34,7 @@ from tests.harness.dynamodb import (
     request,
     start_serving,
 )
-from tests.harness.programs import REJECTED, UNAVAILABLE, USAGE, Outcome
+from tests.harness.programs import REJECTED, UNAVAILABLE, USAGE, Outcome, run_program
 
 BOM = b"\xef\xbb\xbf"
 KEYS = {
@@ -351,6 +352,24 @@ class AccessTest(ProcessTest):
         strangers = self.enterContext(contextlib.closing(Certificates(only_good=True)))
         self.refused(load("mine", "--tls-ca", strangers.path("ca.crt"), **key),
                      UNAVAILABLE, "certificate")
+
+    def test_every_command_checks_the_host_name_of_its_endpoint(self) -> None:
+        home = self.enterContext(contextlib.closing(Certificates(only_good=True)))
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(home.path("n1.crt"), home.path("n1.key"))
+        # The certificate has the address 127.0.0.1.
+        other = http.server.HTTPServer(("127.0.0.2", 0), http.server.BaseHTTPRequestHandler)
+        self.enterContext(other).socket = tls.wrap_socket(other.socket, server_side=True)
+        threading.Thread(target=other.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(other.shutdown)
+        url = f"https://127.0.0.2:{other.server_port}"
+        for command in (["export", "--table", "Orders", home.path("out"), "--endpoint-url", url],
+                        ["import", "/dev/null", "--table", "Orders", "--endpoint-url", url],
+                        ["trigger", "Orders", "--post", url, "--endpoint-url", url],
+                        ["copy-table", "Orders", "--to", url, "--from", url,
+                         "--state", home.path("state")]):
+            outcome = run_program([COVEY, "--tls-ca", home.path("ca.crt"), *command])
+            self.refused(outcome, UNAVAILABLE, "127.0.0.2", "--host NAME")
 
 
 class FailingPort(http.server.ThreadingHTTPServer):
