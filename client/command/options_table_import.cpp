@@ -112,7 +112,8 @@ Examples:
   command
     .add_flag("--finish", out.finishes,
               "Apply the last changes, then enable the target's TTL and\n"
-              "stream. Stop the source's writers first")
+              "stream. Stop the source's writers first. All items are\n"
+              "compared, unless the source proves that no change is missing")
     ->excludes(follow);
   command.add_flag("--verify", out.verifies,
                    "Compare all items of the two tables");

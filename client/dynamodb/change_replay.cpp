@@ -35,6 +35,8 @@ void change_replay::step(std::chrono::milliseconds wait) {
   for (const auto& page : pages) {
     reader_.acknowledge(page);
     context_.state.changes += page.records.size();
+    if (page.advance.what != ddb::shard_advance::kind::expiries)
+      ++pages_of_writes_;
   }
   if (next_save_.time_left().count() > 0)
     return;
@@ -101,7 +103,7 @@ bool change_replay::has_reached(const ddb::stream_end& end) {
                      });
 }
 
-void change_replay::drain(std::chrono::seconds quiet) {
+bool change_replay::drain(std::chrono::seconds quiet) {
   auto wait_for = [this](const char* cause) {
     step(replay_wait);
     context_.show_progress([this, cause] {
@@ -112,43 +114,20 @@ void change_replay::drain(std::chrono::seconds quiet) {
     return std::chrono::milliseconds{reader_.status().quiet_ms} >= quiet;
   };
   reader_.restart_quiet_time();
+  ddb::stream_end end;
   do {
     while (!is_quiet())
       wait_for("the source's writers to stop");
     // covey adds records after it has acknowledged their writes, and a replica
     // that serves them may lag. Silence alone would prove nothing.
-    auto end = read_stream_end();
-    for (; end.has_pending_records; end = read_stream_end())
+    for (end = read_stream_end(); end.has_pending_records;
+         end = read_stream_end())
       wait_for("the source to add its last writes to the stream");
     while (!has_reached(end))
       wait_for("the source to serve its last records");
   } while (!is_quiet());
   save();
-}
-
-bool is_source_unchanged(copy_context& x) {
-  if (!has_same_stream(x))
-    return false;
-  stream_reader reader{replay_options(x), x.state.position};
-  ddb::json_document document;
-  try {
-    while (reader.status().quiet_ms < uint64_t{x.opts.quiet_s} * 1000) {
-      x.show_progress([] {
-        return "looking for writes since the switch";
-      });
-      for (const auto& page : reader.take(replay_wait)) {
-        for (const auto& record : page.records)
-          if (!ddb::is_expiry_record(document.parse(record.json)))
-            return false;
-        reader.acknowledge(page);
-      }
-    }
-  } catch (const tool_error& error) {
-    if (error.error_type != trimmed_records)
-      throw;
-    return false;
-  }
-  return true;
+  return end.is_known;
 }
 
 } // namespace covey::client

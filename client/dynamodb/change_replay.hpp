@@ -18,11 +18,16 @@ public:
   /// about once a second.
   void step(std::chrono::milliseconds wait);
   /// Steps until the stream has had no write for `quiet` from now on, and saves
-  /// the position.
-  void drain(std::chrono::seconds quiet);
+  /// the position. Returns whether the source has proved that no record is
+  /// left. Any number of empty pages can precede a record of AWS.
+  bool drain(std::chrono::seconds quiet);
   /// Steps, and shows the lag.
   void follow();
   void save();
+  /// Counts the applied pages that had more than new deletions by TTL.
+  uint64_t pages_of_writes() const {
+    return pages_of_writes_;
+  }
 
 private:
   std::string progress() const;
@@ -37,10 +42,7 @@ private:
   core::dynamodb::item_parser parser_;
   stream_reader reader_;
   retry_schedule next_save_{{}};
+  uint64_t pages_of_writes_ = 0;
 };
-
-/// Whether the source's stream shows that no application has written since the
-/// saved position. It applies nothing.
-bool is_source_unchanged(copy_context& x);
 
 } // namespace covey::client

@@ -77,12 +77,6 @@ bool has_trimmed_since(copy_context& x, const ddb::shard_listing& stream,
                                                       shard.id, {}, time_ms));
     if (response.error_type == trimmed_records)
       return true;
-    if (!response.ok()) {
-      x.say("warning: the source cannot report the records that it trims "
-            "before 24 hours, as covey 0.5 does at a stream's size limit, so "
-            "--finish will compare all items");
-      break;
-    }
   }
   return false;
 }
@@ -91,9 +85,10 @@ uint64_t start_of_scanned_changes(copy_context& x,
                                   const ddb::shard_listing& stream) {
   if (!has_trimmed_since(x, stream, stream.date_ms - replay_margin_ms))
     return stream.date_ms - replay_margin_ms;
-  x.say("warning: the source's stream holds less than five minutes of changes, "
-        "but must hold all that happen during the copy; raise "
-        "dynamodb.stream-budget-mb or the table's tag covey:stream-mb");
+  x.say(
+    "warning: the source's stream holds less than five minutes of changes, "
+    "but must hold all that happen during the copy; free disk space, or raise "
+    "dynamodb.stream-budget-mb or the table's tag covey:stream-mb");
   retry_schedule margin{std::chrono::milliseconds{short_replay_margin_ms}};
   while (margin.pause())
     continue;
@@ -153,27 +148,38 @@ void create_target(copy_context& x) {
         + "any settings of backups, auto scaling and access");
 }
 
+/// The copies that led from today's target to today's source, by state file.
+std::map<std::string, copy_state> opposite_copies(const copy_context& x,
+                                                  const std::string& target) {
+  std::map<std::string, copy_state> result;
+  for (const auto& [path, other] : copy_states_beside(x.file.path()))
+    if (other.source == target && other.target == x.definition.identity)
+      result.emplace(path, other);
+  return result;
+}
+
+/// Whether the source's stream is the one that it had at a switch to it.
+bool has_stream_since_switch(const copy_context& x, const std::string& target) {
+  auto copies = opposite_copies(x, target);
+  return std::any_of(copies.begin(), copies.end(), [&x](const auto& other) {
+    return label_of_stream(other.second.target_stream_arn)
+           == label_of_stream(x.definition.stream_arn);
+  });
+}
+
 /// Compares --changes-only with the copies that led the other way.
 void check_way_back(const copy_context& x,
                     const ddb::table_definition& target) {
-  auto has_switched = false;
-  auto has_kept_stream = false;
-  for (const auto& [path, other] : copy_states_beside(x.file.path())) {
-    if (other.source != target.identity
-        || other.target != x.definition.identity)
-      continue;
+  auto copies = opposite_copies(x, target.identity);
+  for (const auto& [path, other] : copies)
     if (other.reached != copy_state::step::finished)
       refuse_copy(
         "the copy in '" + path
         + "' leads the other way, and its writes would replace newer "
           "items of its source; run it with --finish first, or delete "
           "that file if it is abandoned");
-    has_switched = true;
-    has_kept_stream = has_kept_stream
-                      || label_of_stream(other.target_stream_arn)
-                           == label_of_stream(x.definition.stream_arn);
-  }
-  if (has_switched && !has_kept_stream && x.opts.since.empty())
+  if (!copies.empty() && x.opts.since.empty()
+      && !has_stream_since_switch(x, target.identity))
     refuse_copy("the stream of " + x.source.title()
                 + " has not been enabled ever since the switch, so it may lack "
                   "changes; copy the whole table, or give --since the time up "
@@ -235,6 +241,8 @@ void begin_copy(copy_context& x) {
   auto& state = x.state;
   if (opts.follows || opts.finishes || opts.is_changes_only)
     require_stream(x);
+  // A missing right must not show only when the writers have stopped.
+  x.source.ttl_attribute();
   if (!opts.export_path.empty())
     state.export_time = list_source_export(x).export_time;
   else if (!opts.is_changes_only)
@@ -288,21 +296,25 @@ void check_resumed_copy(copy_context& x) {
     check_source_stream(x);
 }
 
-bool has_same_stream(copy_context& x) {
-  return label_of_stream(x.source.describe().stream_arn)
-         == label_of_stream(x.state.stream_arn);
-}
-
 void check_source_stream(copy_context& x) {
-  if (!has_same_stream(x))
+  if (label_of_stream(x.source.describe().stream_arn)
+      != label_of_stream(x.state.stream_arn))
     refuse_copy("the stream of " + x.source.title()
                 + " was disabled during the copy, so changes are missing; "
                   "enable one, and "
                 + copy_again);
 }
 
-bool may_hide_trimming(copy_context& x) {
-  const auto& arn = x.state.stream_arn;
+bool may_lack_earlier_changes(copy_context& x) {
+  const auto& state = x.state;
+  auto has_copied_items = !state.segments.empty() || !state.export_time.empty();
+  // With --since, the replay may begin after the switch.
+  if (!has_copied_items
+      && (!has_stream_since_switch(x, state.target)
+          || state.position.since_ms > enabled_stream(x).created_ms))
+    return true;
+  // covey 0.5 trims at a stream's size limit without telling the reader.
+  const auto& arn = state.stream_arn;
   if (!ddb::may_trim_early(arn))
     return false;
   auto stream = list_stream_shards(x.source.link(), arn);
@@ -318,12 +330,9 @@ bool may_hide_trimming(copy_context& x) {
 
 void activate_target(copy_context& x) {
   auto ttl = x.source.ttl_attribute();
-  if (!ttl)
-    x.say(
-      "warning: the source's TTL setting cannot be read, and is not copied");
-  if (ttl && !ttl->empty() && x.target.ttl_attribute() != ttl) {
-    x.target.enable_ttl(*ttl);
-    x.say("enabled the target's TTL on " + *ttl);
+  if (!ttl.empty() && x.target.ttl_attribute() != ttl) {
+    x.target.enable_ttl(ttl);
+    x.say("enabled the target's TTL on " + ttl);
   }
   const auto& view = x.definition.stream_view;
   auto target = x.target.describe();

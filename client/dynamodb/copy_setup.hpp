@@ -18,11 +18,10 @@ void begin_copy(copy_context& x);
 void check_resumed_copy(copy_context& x);
 /// Checks that the stream which the copy began with still records all writes.
 void check_source_stream(copy_context& x);
-/// The same test, without the exception.
-bool has_same_stream(copy_context& x);
-/// Whether the source may have trimmed records early without telling the
-/// reader.
-bool may_hide_trimming(copy_context& x);
+/// Whether the target could lack changes although the stream has been applied
+/// to its end: nothing shows that it was current where the replay began, or the
+/// source may have trimmed records without telling the reader.
+bool may_lack_earlier_changes(copy_context& x);
 /// Gives the target the source's TTL and stream.
 void activate_target(copy_context& x);
 

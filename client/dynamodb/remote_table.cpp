@@ -108,7 +108,8 @@ std::optional<std::string> remote_table::try_call(std::string_view operation,
   auto response = link_.call(operation, body);
   if (response.ok())
     return std::move(response.text);
-  if (response.what == dynamodb_response::kind::refused)
+  if (response.what == dynamodb_response::kind::refused
+      && response.error_type != "AccessDeniedException")
     return std::nullopt;
   throw error_of(endpoint(), operation, response);
 }
@@ -131,12 +132,10 @@ std::optional<ddb::tag_list> remote_table::tags(const std::string& arn) {
   return std::nullopt;
 }
 
-std::optional<std::string> remote_table::ttl_attribute() {
+std::string remote_table::ttl_attribute() {
   auto response = try_call("DescribeTimeToLive",
                            request_for_table(name_).end_object().take());
-  if (!response)
-    return std::nullopt;
-  return ddb::parse_ttl_attribute(*response);
+  return response ? ddb::parse_ttl_attribute(*response) : "";
 }
 
 void remote_table::create(const std::string& request) {

@@ -26,10 +26,10 @@ public:
   bool has_items();
   /// The JSON of the item, or an empty text if there is none.
   std::string current_item(const std::string& key);
-  /// These two return nothing if the endpoint or the key lacks the operation.
+  /// These two return nothing if the endpoint lacks the operation.
   std::optional<core::dynamodb::tag_list> tags(const std::string& arn);
   /// Empty if TTL is off.
-  std::optional<std::string> ttl_attribute();
+  std::string ttl_attribute();
 
   void create(const std::string& request);
   void enable_ttl(const std::string& attribute);
@@ -50,7 +50,7 @@ public:
   std::string title() const;
 
 private:
-  /// Nothing if the endpoint or the key lacks the operation.
+  /// Nothing if the endpoint lacks the operation.
   std::optional<std::string> try_call(std::string_view operation,
                                       const std::string& body);
   definition wait_until(const std::function<bool(const definition&)>& is_ready);

@@ -22,10 +22,18 @@ using key_list = std::vector<std::string>;
 /// By key. A missing item has an empty digest.
 using digest_map = std::map<std::string, std::string>;
 
+/// Each table deletes its expired items at a time of its own, so those do not
+/// count as differences.
+ddb::table_schema schema_with_ttl(copy_context& x) {
+  auto result = x.definition.schema;
+  result.ttl_attribute = x.source.ttl_attribute();
+  return result;
+}
+
 class table_comparison {
 public:
   table_comparison(copy_context& x, const comparison_hooks& hooks)
-    : context_(x), hooks_(hooks), parser_(x.definition.schema) {}
+    : context_(x), hooks_(hooks), parser_(schema_with_ttl(x)) {}
 
   comparison_result run();
 
@@ -92,12 +100,13 @@ digest_map table_comparison::read(remote_table& table, const key_list& keys) {
       limit.wait(was_interrupted);
       auto response = table.link().require(
         "BatchGetItem", ddb::batch_get_request(table.name(), batch));
-      auto left = parser_.add_found_items(response.text, result);
+      if (is_source)
+        source_date_ms_ = response.date_ms;
+      auto left
+        = parser_.add_found_items(response.text, response.date_ms, result);
       limit.consume(static_cast<double>(batch.size())
                     + static_cast<double>(response.text.size())
                         / bytes_per_read_unit);
-      if (is_source)
-        source_date_ms_ = response.date_ms;
       if (left.size() < batch.size())
         retries.extend(table.endpoint().retry_limit);
       if (!left.empty() && !retries.pause())

@@ -14,6 +14,9 @@ namespace ddb = core::dynamodb;
 using copy_step = copy_state::step;
 
 constexpr const char* target_is_ready = "applications can use the target";
+constexpr const char* repair_advice
+  = "check that nothing else writes to the target. Write these items again in "
+    "the source, or copy the table again";
 
 class table_copy {
 public:
@@ -28,7 +31,11 @@ private:
   bool only_compares();
   void own_state_file();
   /// `replay` is null unless this process applies changes.
+  const comparison_result& compare(change_replay* replay);
+  /// Throws if the last comparison has found a difference.
+  void check_comparison(const std::string& advice) const;
   void verify(change_replay* replay);
+  std::string confirm_finished_copy();
   std::string follow();
   void finish();
   void hand_over_to_applications();
@@ -72,7 +79,7 @@ void table_copy::own_state_file() {
   }
 }
 
-void table_copy::verify(change_replay* replay) {
+const comparison_result& table_copy::compare(change_replay* replay) {
   auto& x = context_;
   if (!ddb::has_same_keys(x.target.describe(), x.definition))
     throw tool_error{"the tables have different primary keys; check the name "
@@ -89,26 +96,33 @@ void table_copy::verify(change_replay* replay) {
     auto saved = x.file.has_other_owner() ? x.file.read() : std::nullopt;
     return saved ? std::optional{saved->position.read_ms()} : std::nullopt;
   };
-  auto result = compare_tables(x, hooks);
-  verified_ = result;
-  auto text = with_count(result.compared, "item") + " compared, "
-              + std::to_string(result.different) + " different";
-  if (result.changing > 0)
-    text += ", " + std::to_string(result.changing)
+  return verified_.emplace(compare_tables(x, hooks));
+}
+
+void table_copy::check_comparison(const std::string& advice) const {
+  auto text = with_count(verified_->compared, "item") + " compared, "
+              + std::to_string(verified_->different) + " different";
+  if (verified_->changing > 0)
+    text += ", " + std::to_string(verified_->changing)
             + " written too often to compare";
-  if (result.different == 0)
-    return x.say("verified: " + text);
+  // A switch needs every item.
+  if (verified_->different > 0
+      || (verified_->changing > 0 && context_.opts.finishes))
+    throw tool_error{"the tables differ: " + text + "; " + advice,
+                     tool_error::kind::drift};
+  context_.say((verified_->changing > 0 ? "partly verified: " : "verified: ")
+               + text);
+}
+
+void table_copy::verify(change_replay* replay) {
+  auto& x = context_;
+  compare(replay);
   auto may_lag = !x.state.stream_arn.empty()
-                 && x.state.reached == copy_step::following
-                 && !hooks.applied_until_ms();
-  throw tool_error{
-    "the tables differ: " + text
-      + (may_lag
-           ? "; if the source was written since the copy, run --verify "
-             "while --follow runs"
-           : "; check that nothing else writes to the target. Write these "
-             "items again in the source, or copy the table again"),
-    tool_error::kind::drift};
+                 && x.state.reached == copy_step::following && replay == nullptr
+                 && !x.file.has_other_owner();
+  check_comparison(may_lag ? "if the source was written since the copy, run "
+                             "--verify while --follow runs"
+                           : repair_advice);
 }
 
 std::string table_copy::follow() {
@@ -127,12 +141,22 @@ std::string table_copy::follow() {
 void table_copy::finish() {
   auto& x = context_;
   change_replay replay{x};
-  std::chrono::seconds quiet{x.opts.quiet_s};
-  replay.drain(quiet);
-  if (x.opts.verifies || may_hide_trimming(x)) {
-    verify(&replay);
-    // A writer that was overlooked has had time to show itself.
-    replay.drain(std::chrono::seconds{1});
+  auto has_proved_end = replay.drain(std::chrono::seconds{x.opts.quiet_s});
+  if (x.opts.verifies || !has_proved_end || may_lack_earlier_changes(x)) {
+    // A late record can replace an item that has already been compared, even
+    // with an older version.
+    for (auto pages = UINT64_MAX; pages != replay.pages_of_writes();) {
+      pages = replay.pages_of_writes();
+      compare(&replay);
+      // A writer that was overlooked has had time to show itself.
+      replay.drain(std::chrono::seconds{1});
+    }
+    check_comparison((has_proved_end
+                        ? ""
+                        : "the source's stream may not have served "
+                          "its last records, so repeat the "
+                          "command. If that does not help, ")
+                     + std::string{repair_advice});
   }
   check_source_stream(x);
 }
@@ -153,6 +177,25 @@ void table_copy::hand_over_to_applications() {
   context_.file.write(context_.state);
 }
 
+std::string table_copy::confirm_finished_copy() {
+  auto& x = context_;
+  auto finished = "the copy in '" + x.file.path() + "' is finished, and ";
+  if (!x.opts.finishes)
+    throw tool_error{finished
+                       + "applications may have written to the target; delete "
+                         "that file to begin a new copy",
+                     tool_error::kind::rejected};
+  if (compare(nullptr).different > 0)
+    throw tool_error{
+      finished
+        + "one of the tables has been written since. If applications use the "
+          "target, nothing is left to do. Otherwise delete that file, and "
+          "apply the source's changes with --changes-only --finish",
+      tool_error::kind::rejected};
+  x.say("the copy was finished earlier");
+  return totals() + "; " + target_is_ready;
+}
+
 std::string table_copy::run() {
   auto& x = context_;
   if (x.file.read()) {
@@ -162,7 +205,10 @@ std::string table_copy::run() {
   x.definition = x.source.describe();
   if (only_compares()) {
     verify(nullptr);
-    return "the tables are equal";
+    if (verified_->changing == 0)
+      return "the tables are equal";
+    return "not compared: " + with_count(verified_->changing, "item")
+           + " that kept changing; the other items match";
   }
   own_state_file();
   if (auto saved = x.file.read()) {
@@ -171,26 +217,8 @@ std::string table_copy::run() {
   } else {
     begin_copy(x);
   }
-  if (x.state.reached == copy_step::finished) {
-    if (!x.opts.finishes)
-      throw tool_error{
-        "the copy in '" + x.file.path()
-          + "' is finished, and applications may have written "
-            "to the target; delete that file to begin a new copy",
-        tool_error::kind::rejected};
-    if (!is_source_unchanged(x))
-      throw tool_error{
-        "the copy in '" + x.file.path()
-          + "' is finished, and the source may have been written since; such "
-            "changes are not applied. If no application writes to the target, "
-            "delete that file, and apply them with --changes-only --finish "
-            "--verify",
-        tool_error::kind::rejected};
-    x.say("the copy was finished earlier");
-    if (x.opts.verifies)
-      verify(nullptr);
-    return totals() + "; " + target_is_ready;
-  }
+  if (x.state.reached == copy_step::finished)
+    return confirm_finished_copy();
   if (x.state.reached == copy_step::copying) {
     copy_items(x);
     if (x.opts.follows || x.opts.finishes)

@@ -16,6 +16,7 @@ from tests.harness.loopback import is_isolated
 from tests.harness.mock_dynamodb import MockDynamoDB
 from tests.harness.programs import Outcome
 
+DIFFERENT = 6
 READY = "applications can use the target"
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 KEYS = {

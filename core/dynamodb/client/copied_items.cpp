@@ -1,7 +1,9 @@
 #include "covey/core/dynamodb/client/copied_items.hpp"
 
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/client/response_members.hpp"
+#include "covey/core/dynamodb/rows/item_rows.hpp"
 #include "covey/core/dynamodb/values/attribute_json.hpp"
 
 #include <unordered_set>
@@ -45,11 +47,22 @@ item_digest item_parser::digest_of(std::string_view item_json) {
   return digest_of(document_.parse(item_json));
 }
 
+bool item_parser::has_expired(json_value item_json, uint64_t date_ms) const {
+  auto attribute = item_json.find(table_.ttl_attribute);
+  auto number = attribute ? attribute->find("N") : std::nullopt;
+  auto text = number ? number->as_string() : std::string_view{};
+  auto seconds = to_number<uint32_t>(take_until(text, "."));
+  auto time_ms = uint64_t{seconds.value_or(0)} * 1000;
+  return time_ms < date_ms && date_ms <= time_ms + max_ttl_age_ms;
+}
+
 std::vector<std::string>
-item_parser::add_found_items(std::string_view response,
+item_parser::add_found_items(std::string_view response, uint64_t date_ms,
                              std::map<std::string, std::string>& digests) {
   auto root = document_.parse(response);
-  auto add = [this, &digests](json_value x) {
+  auto add = [this, date_ms, &digests](json_value x) {
+    if (has_expired(x, date_ms))
+      return;
     auto found = digest_of(x);
     digests[found.key] = found.digest;
   };

@@ -27,14 +27,16 @@ public:
   std::vector<exported_item>
   last_writes(const std::vector<received_record>& records);
   item_digest digest_of(std::string_view item_json);
-  /// Adds the items of a response of BatchGetItem to `digests`, by key. Returns
-  /// the unprocessed keys.
+  /// Adds the items of a response of BatchGetItem to `digests`, by key. Leaves
+  /// out those that the table's TTL may have deleted by `date_ms`. Returns the
+  /// unprocessed keys.
   std::vector<std::string>
-  add_found_items(std::string_view response,
+  add_found_items(std::string_view response, uint64_t date_ms,
                   std::map<std::string, std::string>& digests);
 
 private:
   item_digest digest_of(json_value item_json) const;
+  bool has_expired(json_value item_json, uint64_t date_ms) const;
 
   table_schema table_;
   json_document document_;

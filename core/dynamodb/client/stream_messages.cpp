@@ -60,7 +60,7 @@ stream_end parse_stream_end(std::string_view response) {
   json_document document;
   auto stream = required_member(document.parse(response), "StreamDescription");
   auto flag = stream.find("HasPendingRecords");
-  stream_end result{flag && flag->as_bool()};
+  stream_end result{flag.has_value(), flag && flag->as_bool()};
   for_each_in(stream, "Shards", [&result](json_value x) {
     auto last = text_member(x, "LatestSequenceNumber");
     if (!last.empty()

@@ -38,6 +38,8 @@ std::string parse_shard_page(std::string_view response, shard_listing& out);
 /// Where a stream of covey ends. Other servers cannot tell, and have no shards
 /// here.
 struct stream_end {
+  /// The server has told where the stream ends.
+  bool is_known = false;
   /// Acknowledged writes have not reached their shards yet.
   bool has_pending_records = false;
   /// By shard ID, of the shards that have ever had a record.

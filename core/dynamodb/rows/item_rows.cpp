@@ -10,7 +10,6 @@ namespace covey::core::dynamodb {
 
 namespace {
 
-constexpr uint64_t max_ttl_age_ms = 5ULL * 365 * 24 * 3600 * 1000;
 /// Of one call that expires items or fills an index.
 constexpr size_t max_changed_items = 256;
 constexpr size_t max_changed_bytes = 1 << 20;

@@ -6,6 +6,9 @@
 
 namespace covey::core::dynamodb {
 
+/// As in DynamoDB, an item whose TTL is further in the past never expires.
+inline constexpr uint64_t max_ttl_age_ms = 5ULL * 365 * 24 * 3600 * 1000;
+
 /// Replies with the stored item, or nothing.
 void get_stored_item(leader_call& call);
 /// Takes a `write_mode` (u8), for `stamped` a stamp (bytes), and an

@@ -1,9 +1,11 @@
 """A table copy never reports a switch while changes are missing, and fails only if some are."""
 
 import contextlib
+import itertools
 import json
 import subprocess
-import unittest
+import threading
+import unittest.mock
 
 from tests.harness.cluster import wait_until
 from tests.harness.dynamodb import WAIT_SECONDS, port_of, wait_until_serving
@@ -11,6 +13,7 @@ from tests.harness.loopback import isolate
 from tests.harness.mock_dynamodb import READS, Relay
 from tests.harness.programs import REJECTED
 from tests.harness.table_copies import (
+    DIFFERENT,
     KEYS,
     READY,
     STREAM,
@@ -112,7 +115,69 @@ class CopyGapsTest(CopyCase):
         for source in old, self.covey:
             outcome = self.copy(source, self.mock(), "--finish", "--quiet-s", 1, "--json")
             self.assertEqual("verified" in json.loads(self.done(outcome)), source is old)
-            self.assertEqual("cannot report" in outcome.err, source is old)
+
+    def hide_records(self, aws, is_hidden):
+        """AWS documents no bound on the empty pages before a record."""
+        serve = aws.GetRecords
+
+        def get_records(ShardIterator, **_):
+            page = serve(ShardIterator, Limit=1)
+            if any(map(is_hidden, page["Records"])):
+                return {"Records": [], "NextShardIterator": ShardIterator}
+            return page
+
+        aws.GetRecords = get_records
+
+    def test_a_silent_stream_does_not_pass_for_the_end_of_the_writes(self):
+        aws, target = self.mock(), self.mock()
+        self.create(aws, 5)
+        self.done(self.copy(aws, target))
+        fill(aws, self.table, range(5, 10))
+        self.hide_records(aws, lambda _: True)
+        outcome = self.copy(aws, target, "--finish", "--quiet-s", 1)
+        self.fails(outcome, DIFFERENT, "5 different", "repeat the command")
+        del aws.GetRecords
+        self.finish(aws, target)
+        self.assert_equal_tables(aws, target)
+
+    def test_an_old_record_that_arrives_after_the_comparison_prevents_the_switch(self):
+        aws, target = self.mock(), self.mock()
+        self.create(aws, 1)
+        aws.call("PutItem", TableName=self.table, Item=item(0, version=1))
+        self.done(self.copy(aws, target))
+        hidden = [item(0), item(0, version=1)]
+        self.hide_records(aws, lambda x: x["dynamodb"]["NewImage"] in hidden)
+        late = threading.Timer(0.5, hidden.pop, [0])
+        self.addCleanup(late.cancel)
+        target.before_reply = lambda name: name == "Scan" and not late.ident and late.start()
+        self.fails(self.copy(aws, target, "--finish", "--quiet-s", 1), DIFFERENT, "differs")
+
+    def test_changes_alone_do_not_finish_a_target_that_was_not_current(self):
+        self.create(self.covey, 3, StreamSpecification=None)
+        self.covey.call("UpdateTable", TableName=self.table, StreamSpecification=STREAM)
+        target = self.mock()
+        self.create(target, 2)
+        outcome = self.copy(self.covey, target, "--changes-only", "--finish", "--quiet-s", 1)
+        self.fails(outcome, DIFFERENT, "missing in the target")
+
+    def test_tables_are_not_called_equal_while_an_item_keeps_changing(self):
+        aws = self.mock()
+        self.create(aws, 3)
+        self.start_copy(aws, self.covey, "--follow")
+        self.wait_for_state(lambda x: x["changes"] == 3, "all records are applied")
+        versions = itertools.count(1)
+        serve = aws.BatchGetItem
+
+        def batch_get(**request):
+            """Each read sees a version that the target never has."""
+            with unittest.mock.patch.dict(aws.tables[self.table].items) as items:
+                items[aws.tables[self.table].key_of(item(0))] = item(0, next(versions))
+                return serve(**request)
+
+        aws.BatchGetItem = batch_get
+        self.covey.call("PutItem", TableName=self.table, Item=item(0, version=-1))
+        out = self.done(self.copy(aws, self.covey, "--verify")).decode()
+        self.assertEqual(out, "not compared: 1 item that kept changing; the other items match\n")
 
     def test_all_connections_avoid_a_node_that_has_failed_one(self):
         aws = self.mock()

@@ -15,6 +15,7 @@ from tests.harness.loopback import isolate
 from tests.harness.mock_dynamodb import EXPIRY, READS
 from tests.harness.programs import REJECTED, ROOT, UNAVAILABLE, USAGE, run_program
 from tests.harness.table_copies import (
+    DIFFERENT,
     KEYS,
     STREAM,
     CopyCase,
@@ -25,7 +26,6 @@ from tests.harness.table_copies import (
     key,
 )
 
-DIFFERENT = 6
 TTL = {"Enabled": True, "AttributeName": "until"}
 INDEX = {"IndexName": "by-version", "Projection": {"ProjectionType": "KEYS_ONLY"},
          "KeySchema": [{"AttributeName": "version", "KeyType": "HASH"}]}

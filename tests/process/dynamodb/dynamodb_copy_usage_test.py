@@ -3,7 +3,9 @@
 import contextlib
 import os
 import subprocess
+import time
 import unittest
+from unittest import mock
 
 from tests.harness.cluster import COVEY
 from tests.harness.dynamodb import WAIT_SECONDS
@@ -71,10 +73,13 @@ class CopyUsageTest(CopyCase):
 
     def test_a_second_switch_does_not_pass_over_writes_since_the_first(self):
         source, target = self.servers()
+        source.call("UpdateTimeToLive", TableName=self.table, TimeToLiveSpecification=TTL)
+        expired = key(9) | {"expires": {"N": str(int(time.time()) - 60)}}
+        source.call("PutItem", TableName=self.table, Item=expired)
         self.finish(source, target)
         expiry = {"Type": "Service", "PrincipalId": "dynamodb.amazonaws.com"}
         with source.lock:
-            source.table(self.table).write(key(0), is_delete=True, userIdentity=expiry)
+            source.table(self.table).write(key(9), is_delete=True, userIdentity=expiry)
         self.finish(source, target)
         fill(source, self.table, [3])
         outcome = self.copy(source, target, "--finish", "--quiet-s=1")
@@ -108,6 +113,40 @@ class CopyUsageTest(CopyCase):
         outcome = self.copy(*self.servers(), "--to-profile=absent")
         self.fails(outcome, USAGE, "profile absent has no access key")
         self.assertNotIn("--s3", outcome.err)
+
+    def test_profiles_are_read_as_by_the_tools_of_aws(self):
+        source, _ = self.servers()
+        program = self.home / "my #1 tool"
+        program.write_text('#!/bin/sh\necho \'{"AccessKeyId":"TOOL","SecretAccessKey":"x"}\'\n')
+        program.chmod(0o700)
+        secret = "aws_secret_access_key = x\n"
+        (self.home / "config").write_text(
+            f'[default]\ncredential_process = "{program}"\n'
+            f"[profile x]\naws_access_key_id = RIGHT\n{secret}"
+            "[x]\naws_access_key_id = WRONG\nregion = wrong\n"
+            "[profile half]\naws_access_key_id = HALF\n")
+
+        def export(name, **variables):
+            kept = {k: v for k, v in os.environ.items() if not k.startswith("AWS_")}
+            kept |= {"HOME": str(self.home), "AWS_CONFIG_FILE": "config"}
+            command = [COVEY, "export", "--table", self.table, name, "--endpoint-url", source.url]
+            return subprocess.run(command, cwd=self.home, env=kept | variables, text=True,
+                                  capture_output=True, timeout=WAIT_SECONDS)
+
+        for profile, signer in ("default", "TOOL"), ("x", "RIGHT"):
+            self.assertEqual(export(profile, AWS_PROFILE=profile).returncode, 0)
+            self.assertRegex(source.last_headers["Authorization"], rf"={signer}/\d+/us-east-1/")
+        source.calls.clear()
+        self.assertIn("profile typo of AWS_PROFILE", export("a", AWS_PROFILE="typo").stderr)
+        self.assertIn("has no access key", export("b", AWS_PROFILE="half").stderr)
+        self.assertIn("must be set together", export("c", AWS_ACCESS_KEY_ID="HALF").stderr)
+        self.assertEqual(source.calls, set())
+
+    def test_a_source_whose_ttl_may_not_be_read_is_refused_at_the_start(self):
+        source, target = self.servers()
+        source.DescribeTimeToLive = mock.Mock(side_effect=ApiError("AccessDeniedException"))
+        self.fails(self.copy(source, target), REJECTED, "DescribeTimeToLive")
+        self.assertEqual(target.tables, {})
 
     def test_an_export_refuses_a_url_and_names_the_region_of_a_missing_table(self):
         source, _ = self.servers()
@@ -144,6 +183,9 @@ class CopyUsageTest(CopyCase):
             outcome = run_program([COVEY, "trigger", *options])
             self.fails(outcome, USAGE, "line 2 of --headers-file")
             self.assertNotIn("secret", outcome.err)
+        for text, cause in (b"", "no header"), (b"\r", "no header"), (b"# x\rA: b\r", "CR alone"):
+            file.write_bytes(text)
+            self.fails(run_program([COVEY, "trigger", *options]), USAGE, cause)
         file.write_bytes(
             b"\xef\xbb\xbfAuthorization: first \r\n \r\n#Old: x\r\n  content-type: text/json\r\n")
         trigger = Trigger(self.home / "log", *options)
