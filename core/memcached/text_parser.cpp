@@ -259,6 +259,12 @@ bool may_be_long(std::string_view line) {
   return is_get(find_text_command(take_word(line)));
 }
 
+/// A web page can make a browser send a request here. Its body must not run.
+/// `words` is the rest of a line after its first word.
+bool is_http_request(std::string_view words) {
+  return words.substr(words.rfind(' ') + 1, 5) == "HTTP/";
+}
+
 } // namespace
 
 std::vector<std::string_view> text_command_names() {
@@ -305,6 +311,11 @@ bool parse_text(std::string_view& input, parser_state& state,
     data_size = parse_arguments(*known, text_arguments{line}, out);
   } else if (name.size() == 2 && name.front() == 'm') {
     data_size = parse_meta(name.back(), line, out);
+  } else if (is_http_request(line)) {
+    out.refuse(status::invalid,
+               "this port serves the Memcached protocol, not HTTP");
+    out.closes = true;
+    rest = {};
   } else {
     out.refuse(status::unknown_command);
   }

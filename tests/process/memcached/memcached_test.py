@@ -230,6 +230,14 @@ class LimitsTest(MemcachedCase):
         self.assertEqual(self.connect(node).rest(), b"ERROR Too many open connections\r\n")
         self.assertEqual([x.get("small") for x in admitted], ["1"] * 6)
 
+    def test_the_body_of_an_http_request_does_not_run(self) -> None:
+        node = self.start_memcached(1)["n1"]
+        client, browser = self.connect(node), self.connect(node)
+        client.set("HTTP/1.1", "mine")
+        browser.socket.sendall(b"POST / HTTP/1.1\r\nHost: x\r\n\r\ndelete HTTP/1.1\r\n")
+        self.assertRegex(browser.rest(), rb"\ACLIENT_ERROR [^\n]* not HTTP\r\n\Z")
+        self.assertEqual(client.get("HTTP/1.1"), "mine")
+
     def test_a_keyspace_that_cannot_serve_the_port_is_explained(self) -> None:
         cluster = Cluster(1, {"default": {"policy": "lww"}})
         self.own(cluster)
