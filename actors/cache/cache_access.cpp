@@ -117,8 +117,8 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
                                          uint64_t random) {
   using kind = core::cache_request::kind;
   core::cache_result result;
-  auto run = [&](const core::cache_request& body, bool has_failed) {
-    visit(ks, op.slot, op.key, has_failed, [&](core::item_access& key) {
+  auto run = [&](const core::cache_request& body, core::item_request request) {
+    visit(ks, op.slot, op.key, request, [&](core::item_access& key) {
       result = core::execute(body, key, *node_->procedures, random);
     });
   };
@@ -127,7 +127,7 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
     result.bytes = encode(core::reply::ok());
   } else if (x.what == kind::invalidate) {
     if (auto write = core::decode_cache_request(x.payload))
-      run(*write, true);
+      run(*write, {true});
     result = {};
   } else if (x.what == kind::scan) {
     result.bytes = encode(scan(ks, x));
@@ -137,7 +137,11 @@ core::cache_result cache_access::execute(const cache_keyspace& ks,
       items += stripe.lock()->totals().items;
     result.bytes = encode(core::reply::integer(static_cast<int64_t>(items)));
   } else {
-    run(x, false);
+    auto port = core::port_report::unpack(
+      x.what == kind::item_call ? x.expected.value_or(0) : 0);
+    if (!cache_->has_heard(port))
+      cache_->hear(port, now_us_);
+    run(x, {false, port.source, !x.is_read});
   }
   return result;
 }

@@ -61,11 +61,16 @@ public:
     return cache_->settings();
   }
 
+  /// What all workers share.
+  node_cache& shared() const {
+    return *cache_;
+  }
+
   /// Calls `use(core::item_access&)` under the lock of the key's stripe. The
   /// key's slot must be ready, unless the request `has_failed`.
   template <class Use>
   void visit(const cache_keyspace& ks, uint16_t slot, std::string_view key,
-             bool has_failed, Use&& use) {
+             core::item_request request, Use&& use) {
     auto hash = core::hash64(key);
     auto log
       = (*ks.stripes)[(hash & UINT32_MAX) * ks.stripes->size() >> 32].lock();
@@ -73,7 +78,7 @@ public:
                            {key, hash},
                            {ks.slots.at(slot).first_era, ks.slots.era()},
                            context_for(*ks.settings),
-                           has_failed};
+                           request};
     std::forward<Use>(use)(item);
     auto& counters = node_->worker.counters;
     if (auto was_hit = item.was_hit())

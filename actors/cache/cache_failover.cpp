@@ -70,6 +70,7 @@ void cache_failover::tick(const cache_view& view, uint64_t now_us) {
   if (now_us < next_check_us_)
     return;
   next_check_us_ = now_us + owner_check_period_us;
+  cache_->watch_ports(*node_);
   const auto& current = view.cluster->epoch();
   watch_.advance(current, now_us, now_us < cache_->lease_end_us);
   node_->worker.counters.cache_suspended_members = static_cast<uint64_t>(

@@ -37,8 +37,11 @@ void cache_host_state::dispatch(request&& x) {
   auto body = core::decode_cache_request(x.op.payload());
   if (!body)
     return refuse(x, errc::bad_message);
-  if (body->what == owner_request::confirm)
+  if (body->what == owner_request::confirm) {
+    cache_->shared().hear(core::port_report::unpack(body->expected.value_or(0)),
+                          cache_->now_us());
     return respond(x, confirmation(*node_, x.op.epoch));
+  }
   const auto* ks = cache_->view().find(x.op.keyspace);
   // Removing an item is safe at any time, and needs no lease.
   if (body->what == owner_request::invalidate && ks != nullptr)
@@ -386,6 +389,7 @@ cache_host_state::start(const cache_host_config& config,
             + core::lease_duration_us(cache_->view().cluster->epoch());
     },
     [this](drain_atom) {
+      cache_->shared().close_port();
       auto promise = self_->make_response_promise<bool>();
       auto done = [promise]() mutable {
         promise.deliver(true);

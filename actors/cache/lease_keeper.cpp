@@ -54,9 +54,10 @@ std::optional<replica_op> lease_keeper::next_request(const core::epoch& current,
     return std::nullopt;
   if (confirms(*node_, current.id))
     confirm(current, node_->self, now_us);
+  core::cache_request request{core::cache_request::kind::confirm};
+  request.expected = cache_->own_port(*node_).pack();
   replica_op op;
-  op.emplace<replica_cache>().request
-    = encode(core::cache_request{core::cache_request::kind::confirm});
+  op.emplace<replica_cache>().request = encode(request);
   op.id = now_us * lease_id_step + ticket::max_purpose;
   op.epoch = current.id;
   op.deadline_us = now_us + core::lease_duration_us(current);

@@ -6,6 +6,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/base/live_value.hpp"
 #include "covey/core/cache/item_log.hpp"
+#include "covey/core/cache/port_watch.hpp"
 #include "covey/core/cache/slot_ownership.hpp"
 
 #include <array>
@@ -62,6 +63,25 @@ public:
     return settings_;
   }
 
+  /// About this node's Memcached port.
+  core::port_report own_port(const node_context& node) const {
+    return {core::source_of(node.self), own_run_, closed_workers_ > 0};
+  }
+  /// One worker of that port closes its connections, or the node is stopping.
+  void close_port() {
+    ++closed_workers_;
+  }
+  /// Undoes one `close_port`. Call it before the worker accepts a client.
+  void reopen_port(const node_context& node);
+  /// Lets the `core::port_watch` advance. Call it several times a second.
+  void watch_ports(const node_context& node);
+  /// As `core::port_watch::hear`. The caller must not hold a stripe's lock.
+  void hear(const core::port_report& x, uint64_t now_us);
+  /// Whether the items already reflect the run of this report.
+  bool has_heard(const core::port_report& x) const {
+    return heard_runs_[x.source] == x.run;
+  }
+
   /// As `core::epoch_lease::end_us`, on `node_context::wall_us`.
   std::atomic<uint64_t> lease_end_us{0};
   /// By member: the number of the latest epoch that it is known to use.
@@ -71,10 +91,18 @@ private:
   struct state {
     std::shared_ptr<const cache_view> view;
     std::mt19937_64 random;
+    core::port_watch ports;
   };
+
+  /// Passes the changes of the ports on to all stripes.
+  static void publish_ports(state& x);
 
   cache_settings settings_;
   guarded<state> state_;
+  std::atomic<uint32_t> own_run_;
+  std::atomic<uint32_t> closed_workers_{0};
+  /// By source.
+  std::array<std::atomic<uint32_t>, core::max_members + 1> heard_runs_{};
 };
 
 } // namespace covey

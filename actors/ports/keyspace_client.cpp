@@ -178,6 +178,7 @@ void call_on_item(keyspace_host& host, const core::keyspace* ks,
   auto call = core::encode(x.arguments);
   core::cache_request request{core::cache_request::kind::item_call, call};
   request.is_read = !x.writes();
+  request.expected = host.port_report();
   ask_for_reply(host,
                 x.scope.at_leader(
                   x.key, {encode(request), core::slot_of(x.key, ks->hash_tags)},

@@ -83,6 +83,11 @@ public:
     return false;
   }
 
+  /// The packed `core::port_report` for a call on an item of a cache.
+  virtual uint64_t port_report() const {
+    return 0;
+  }
+
   /// Of a transaction in a leaderless keyspace.
   size_t max_transaction_reply_bytes() const {
     return most_answer_bytes() / 8 * 7;

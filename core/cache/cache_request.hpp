@@ -51,7 +51,8 @@ struct cache_request {
   uint64_t expires_at_ms = 0;
   /// Of a transaction: the key's version, or 0 if it must not exist. Of a
   /// flush: the `keyspace::placements` for which the owners were chosen. Of a
-  /// scan: its `cache_cursor`.
+  /// scan: its `cache_cursor`. Of an item call or a confirmation: the sender's
+  /// packed `port_report`.
   std::optional<uint64_t> expected{};
   uint64_t max_reply_bytes = 32 << 20;
   /// The request may as well miss, and need not wait for a slot to be ready.

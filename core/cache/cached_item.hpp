@@ -8,6 +8,14 @@
 
 namespace covey::core {
 
+/// What matters about a request besides its operation.
+struct item_request {
+  /// Such a request can only remove the item.
+  bool has_failed = false;
+  item_source source = 0;
+  bool writes = false;
+};
+
 class cached_item final : public item_access {
 public:
   struct eras {
@@ -16,12 +24,10 @@ public:
     uint32_t current = 0;
   };
 
-  /// Nothing else may use `log` while this object exists. A request that
-  /// `has_failed` can only remove the item.
+  /// Nothing else may use `log` while this object exists.
   cached_item(item_log& log, const item_key& key, eras valid,
-              const item_context& context, bool has_failed = false)
-    : log_(log), key_(key), eras_(valid), context_(context),
-      has_failed_(has_failed) {
+              const item_context& context, item_request request = {})
+    : log_(log), key_(key), eras_(valid), context_(context), request_(request) {
     context_.max_value_bytes
       = std::min(context.max_value_bytes, log.max_value_bytes(key.text.size()));
   }
@@ -46,7 +52,7 @@ private:
   item_key key_;
   eras eras_;
   item_context context_;
-  bool has_failed_;
+  item_request request_;
   item_log::entry* found_ = nullptr;
   std::optional<bool> was_hit_;
 };

@@ -97,6 +97,7 @@ void item_log::count(const entry& x, int sign) {
   auto step = static_cast<uint64_t>(sign);
   totals_.items += step;
   totals_.bytes += step * entry_size(x);
+  sources_.count(x.source, x.version, sign);
   expiring_items_ += x.expires_at_ms != 0 ? step : 0;
 }
 
@@ -108,7 +109,7 @@ void item_log::unlink(uint32_t* link) {
 }
 
 bool item_log::is_valid(const entry& x, uint64_t now_ms) const {
-  return x.version >= min_version_
+  return x.version >= min_version_ && !sources_.is_dropped(x.source, x.version)
          && (x.expires_at_ms == 0 || x.expires_at_ms > now_ms);
 }
 
@@ -118,6 +119,7 @@ void item_log::flush_if_due(uint64_t now_ms) {
   flush_at_ms_ = 0;
   min_version_ = next_version_;
   totals_ = {};
+  sources_.reset_counts();
   expiring_items_ = 0;
 }
 
@@ -125,6 +127,11 @@ void item_log::flush(uint64_t at_ms, uint64_t now_ms) {
   flush_if_due(now_ms);
   flush_at_ms_ = std::max<uint64_t>(at_ms, 1);
   flush_if_due(now_ms);
+}
+
+void item_log::update_port(item_source port, const port_status& status) {
+  if (sources_.update(port, status, next_version_) && totals_.items > 0)
+    sweep_.unexamined = bucket_count_;
 }
 
 uint64_t item_log::scan(uint64_t first, uint64_t now_ms,
@@ -188,7 +195,8 @@ bool item_log::allocate() {
 }
 
 item_log::entry* item_log::store(const item_key& key, const item& x,
-                                 uint32_t era, uint64_t now_ms) {
+                                 uint32_t era, uint64_t now_ms,
+                                 item_source source) {
   if (!allocate())
     return nullptr;
   flush_if_due(now_ms);
@@ -210,6 +218,7 @@ item_log::entry* item_log::store(const item_key& key, const item& x,
   }
   *target = {};
   target->era = era;
+  target->source = source;
   target->version = x.version != 0 ? x.version : next_version_++;
   target->expires_at_ms = std::min(x.expires_at_ms, max_entry_expiry_ms);
   target->key_size = key.text.size();

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/cache/item_sources.hpp"
 #include "covey/core/values/item_access.hpp"
 
 #include <cstdlib>
@@ -38,7 +39,9 @@ public:
     uint32_t was_read : 1;
     /// Otherwise it is only unused space.
     uint32_t is_linked : 1;
-    uint64_t version;
+    uint64_t version : 53;
+    /// The `item_source` of the request that has stored the value.
+    uint64_t source : 11;
     uint64_t expires_at_ms : 48;
     uint64_t key_size : 16;
     /// The owner's `slot_ownership::era` when the item was stored.
@@ -55,7 +58,8 @@ public:
   using drop_rule = std::function<bool(std::string_view key, uint32_t era)>;
 
   /// The index and the items together never take more than `bytes`, which is
-  /// allocated by the first `store`. Versions count up from `first_version`.
+  /// allocated by the first `store`. Versions count up from `first_version`,
+  /// which is at most 2^52.
   item_log(uint64_t bytes, uint64_t first_version);
 
   /// Null if the key has no item, or only an expired one. The entry is valid
@@ -64,7 +68,7 @@ public:
   /// Replaces the key's item with `x`, which gets a new version if it has none.
   /// Returns null, and leaves the key without an item, if `x` is too large.
   entry* store(const item_key& key, const item& x, uint32_t era,
-               uint64_t now_ms);
+               uint64_t now_ms, item_source source = 0);
   /// A value up to this size is not too large.
   size_t max_value_bytes(size_t key_bytes) const;
   void remove(const item_key& key);
@@ -74,6 +78,11 @@ public:
   /// Drops, at `at_ms`, all items stored until then, in constant time. Replaces
   /// an earlier request whose time has not come.
   void flush(uint64_t at_ms, uint64_t now_ms);
+  /// Applies a change of a port to the items, in constant time.
+  void update_port(item_source port, const port_status& status);
+  const item_sources& sources() const {
+    return sources_;
+  }
   /// Frees expired and dropped items in the next `buckets` buckets. After `era`
   /// has changed, the calls examine each item once with `is_dropped`.
   void sweep(size_t buckets, uint64_t now_ms, uint32_t era,
@@ -132,6 +141,7 @@ private:
   /// 0: no flush is pending.
   uint64_t flush_at_ms_ = 0;
   item_totals totals_;
+  item_sources sources_;
   uint64_t expiring_items_ = 0;
   uint64_t evictions_ = 0;
   struct {

@@ -35,7 +35,7 @@ basic_port_state::start(pointer actor,
       if (protocol_->on_tick)
         protocol_->on_tick();
       if (protocol_->is_out_of_service)
-        broker_->refuse_clients(protocol_->is_out_of_service());
+        set_out_of_service(protocol_->is_out_of_service());
       broker_->flush();
     },
     [this](port_timer_atom, uint64_t timer) {
@@ -58,6 +58,15 @@ void basic_port_state::follow_keyspace() {
                                         *config_->latencies[node.worker.index]);
   if (std::exchange(protocol_, &i->second) != &i->second)
     broker_->drain_sessions();
+}
+
+void basic_port_state::set_out_of_service(bool is_out) {
+  if (is_out && !is_out_of_service_)
+    with_.cache->close_port();
+  else if (!is_out && is_out_of_service_)
+    with_.cache->reopen_port(*with_.node);
+  is_out_of_service_ = is_out;
+  broker_->refuse_clients(is_out);
 }
 
 void basic_port_state::after(uint64_t delay_ms, std::function<void()> f) {
@@ -109,7 +118,8 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
   auto slot = core::slot_of(key, ks->settings->hash_tags);
   if (cache_->state_of(*ks, slot) != cache_access::slot_state::ready)
     return false;
-  cache_->visit(*ks, slot, key, false, visit);
+  cache_->visit(*ks, slot, key, {false, core::source_of(self()), writes},
+                visit);
   auto& worker = with_.node->worker;
   ++(writes ? worker.counters.puts : worker.counters.gets);
   ended_request ended{writes ? client_verb::put : client_verb::get};

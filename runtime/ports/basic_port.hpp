@@ -66,6 +66,8 @@ public:
 private:
   /// Closes the connections if the port has got another keyspace.
   void follow_keyspace();
+  /// Also tells the caches, because the clients lose writes meanwhile.
+  void set_out_of_service(bool is_out);
 
   void ask(client_op&& op, answer_to done) override;
   bool has_just_resumed() const override {
@@ -106,6 +108,9 @@ private:
   }
   bool visit_local_item(uint32_t keyspace, std::string_view key, bool writes,
                         const item_visitor& visit) override;
+  uint64_t port_report() const override {
+    return with_.cache->own_port(*with_.node).pack();
+  }
 
   core::time_slicer& slicer() override {
     return broker_->slicer();
@@ -159,6 +164,7 @@ private:
   core::epoch_id protocol_epoch_;
   std::unordered_map<uint64_t, std::function<void()>> timers_;
   uint64_t last_timer_ = 0;
+  bool is_out_of_service_ = false;
   std::optional<port_broker> broker_;
 };
 

@@ -29,7 +29,6 @@ FAULTS: dict[str, Callable[[Node], injectors.Fault]] = {
 PAUSE_SECONDS = 6
 # In this time, the libraries that can do so give up on a server.
 GIVING_UP_SECONDS = 4
-MARKERS = memcached.SPREAD_KEYS
 
 
 class MemcachedServer(Node):
@@ -58,8 +57,8 @@ class Servers:
 class Outcome:
     # By library: the keys that have the value "old" in the end.
     stale: dict[str, set[str]]
-    # The `MARKERS` that have survived. They were stored before the fault, on each listed server.
-    kept: set[tuple[int, str]]
+    # The `markers` that have survived. They were stored before the fault.
+    kept: set[str]
 
 
 @contextlib.contextmanager
@@ -94,13 +93,14 @@ def running_proxy(cluster: Cluster) -> Iterator[int]:
 
 
 @contextlib.contextmanager
-def covey_nodes(sharding: str, knobs: dict[str, Any] | None = None) -> Iterator[Servers]:
-    """Applications list all three nodes, or with the sharding `cluster` only HAProxy."""
-    keyspaces = {"default": {"policy": "cache", "sharding": sharding}}
+def covey_nodes(
+    has_proxy: bool = False, keyspaces: Any = memcached.CACHE, knobs: dict[str, Any] | None = None
+) -> Iterator[Servers]:
+    """Applications list all three nodes, or only HAProxy."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(contextlib.closing(Cluster(3, keyspaces, knobs)))
         memcached.add_ports(cluster)
-        if sharding == "cluster":
+        if has_proxy:
             ports = [stack.enter_context(running_proxy(cluster))]
         else:
             cluster.start()
@@ -117,7 +117,8 @@ def connect(port: int) -> contextlib.closing[memcached.Connection]:
 def wait_until_serving(port: int) -> None:
     def accepts_writes() -> bool:
         with contextlib.suppress(OSError), connect(port) as client:
-            return all(client.text(f"delete probe:{x}") == "NOT_FOUND" for x in MARKERS)
+            replies = (client.text(f"delete probe:{x}") for x in memcached.SPREAD_KEYS)
+            return all(x == "NOT_FOUND" for x in replies)
         return False
 
     wait_until(accepts_writes, memcached.WAIT_SECONDS, f"port {port} accepts writes")
@@ -135,18 +136,22 @@ def wait_for_return(servers: Servers) -> None:
         wait_until_serving(port)
 
 
+def markers(*servers: int) -> set[str]:
+    """The keys that are stored through the servers with these indexes."""
+    return {f"{key}:{i}" for i in servers for key in memcached.SPREAD_KEYS}
+
+
 def store_markers(servers: Servers) -> None:
-    """With one address, all are stored through the node that will fail."""
-    for node in servers.nodes[: len(servers.ports)]:
+    for i, node in enumerate(servers.nodes):
         with connect(memcached.port_of(node)) as client:
-            assert {client.set(key, "x") for key in MARKERS} == {"STORED"}
+            assert {client.set(key, "x") for key in markers(i)} == {"STORED"}
 
 
-def find_markers(servers: Servers) -> set[tuple[int, str]]:
+def find_markers(servers: Servers) -> set[str]:
     result = set()
-    for i, port in enumerate(servers.ports):
-        with connect(port) as client:
-            result |= {(i, key) for key in MARKERS if client.get(key)}
+    for i in range(len(servers.nodes)):
+        with connect(servers.ports[i % len(servers.ports)]) as client:
+            result |= set(filter(client.get, markers(i)))
     return result
 
 

@@ -19,7 +19,7 @@ namespace {
 
 struct fixture {
   bool run(kind what, bool has_failed = false) {
-    cached_item item{log, {"k", hash64("k")}, {}, {5000, 5000}, has_failed};
+    cached_item item{log, {"k", hash64("k")}, {}, {5000, 5000}, {has_failed}};
     memcached::operation op{what, "1"};
     if (what == kind::touch)
       op.ttl = 60;

@@ -42,7 +42,7 @@ class FailoverTest(MemcachedCase):
         rings = {x: json.loads(cluster.covey("ring", x, "--json").out) for x in SPREAD_KEYS}
         of_others = [key for key, ring in rings.items() if ring["homes"][0] != "n3"]
         for fail, heal in (node.kill, node.start), (node.freeze, node.thaw):
-            # Items that it only forwards must outlast it.
+            # Items that it only forwards must outlast it, because no other node has stored any.
             self.fill(self.connect(node), "old")
             fail()
             wait_until(lambda: self.suspended(cluster) == 1, WAIT_SECONDS, "n3 is suspended")
