@@ -16,9 +16,13 @@ namespace {
 using risk_condition = data_risk::condition;
 
 bool shortens_feed(const feed_settings& from, const feed_settings& to) {
+  // The default size is no limit while the disks have room.
+  auto limit_mb = [](const feed_settings& x) {
+    return x.max_mb == feed_settings{}.max_mb ? UINT32_MAX : x.max_mb;
+  };
   return from.is_on()
          && (!to.is_on() || to.retention_s < from.retention_s
-             || to.max_mb < from.max_mb);
+             || limit_mb(to) < limit_mb(from));
 }
 
 /// 0 means no limit.
