@@ -58,16 +58,22 @@ caller_ptr caller_directory::make_caller(core::credentials who,
 
 void caller_directory::adopt(policy_ptr next) {
   std::lock_guard<std::mutex> lock{mutex_};
+  auto revokes_certificate = revokes_more(*policy_, *next);
   policy_ = std::move(next);
   invalidate_caches();
   enforced_ = policy_->enforced;
   for (auto& [process, entry] : processes_) {
     auto before = entry.identity;
-    auto is_expelled = entry.is_impostor && policy_->enforced;
+    // The entry does not have an impostor's certificate.
+    auto is_expelled
+      = entry.is_impostor && (policy_->enforced || revokes_certificate);
     entry.identity = make_caller(
       is_expelled ? core::credentials{} : before->who, before->address);
     if (is_expelled || entry.identity->may.revokes(before->may))
       entry.must_close = true;
+    // Without access control, an open connection is enough for any request.
+    if (is_revoked(*policy_, before->who.transport))
+      entry.postponements = 0;
     entry.close_if_due();
   }
 }
@@ -109,10 +115,11 @@ uint64_t caller_directory::add(connection x) {
   auto differs = known != processes_.end()
                  && !(who.is_node() && known->second.identity->who.is_node())
                  && !(known->second.identity->who.transport == who.transport);
-  // A revoked certificate must not share the rights of its successor.
-  if (known != processes_.end() && policy_->enforced
-      && known->second.identity->who.transport.serial != who.transport.serial
-      && core::is_revoked(*policy_, who.transport.name, who.transport.serial))
+  // The revocation may have come after the handshake. A successor must not
+  // share the entry of a revoked certificate, whose connections are closing.
+  if (is_revoked(*policy_, who.transport)
+      || (known != processes_.end()
+          && is_revoked(*policy_, known->second.identity->who.transport)))
     return 0;
   auto is_impostor = differs || (is_id_of_node(x.process) && !who.is_node());
   auto is_anonymous = [](const core::credentials& of) {

@@ -97,6 +97,10 @@ std::string refusal(const caller& by, const wire::MoveRateRequest&) {
 }
 
 std::string refusal(const caller& by, const wire::UserRequest& in) {
+  // A backup needs the users, and the list has no secrets.
+  if (in.verb() == wire::UserRequest::LIST
+      && by.may.has(keyspace_right::read, core::all_keyspaces))
+    return {};
   return refusal(by, in.verb() == wire::UserRequest::IDENTIFY
                        ? cluster_role::none
                        : cluster_role::admin);

@@ -91,8 +91,7 @@ void attach_audit_log(node_context& node) {
   node.hooks.on_audit = write_audit;
   node.cluster.callers.on_certificate
     = [write = node.hooks.on_audit](const caller& x) {
-        write(certificate_login("native", x.who.transport, x.address,
-                                x.policy.get()));
+        write(certificate_login("native", x.who.transport, x.address));
       };
 }
 
@@ -166,6 +165,11 @@ struct node::impl {
     return config.seed_hash.value_or(core::epoch_hash(config.epoch));
   }
   void keep(const kept_rows& rows);
+  network::tls_context_ptr tls_for(const char* port) const {
+    return port_tls(tls, config.security, port, [node = context] {
+      return node;
+    });
+  }
   bool publish(storage::failure& error);
   bool open_http(storage::failure& error);
   bool open_redis(storage::failure& error);
@@ -367,14 +371,13 @@ void node::impl::start_actors(node_events events,
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
   if (redis_settings) {
-    redis_settings->tls
-      = port_tls(tls, config.security, redis_settings->protocol);
+    redis_settings->tls = tls_for(redis_settings->protocol);
     redis_settings->latencies = latencies.at(redis_settings->protocol);
     redis_settings->clients = options.gateway.clients;
     options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
   }
   for (auto& port : std::exchange(basic_ports, {})) {
-    port->tls = port_tls(tls, config.security, port->protocol);
+    port->tls = tls_for(port->protocol);
     port->latencies = latencies.at(port->protocol);
     port->clients = options.gateway.clients;
     options.ports.push_back(std::move(port));
@@ -408,7 +411,7 @@ void node::impl::start_actors(node_events events,
 bool node::impl::publish(storage::failure& error) {
   const auto& at = config.node;
   network::middleman_config doors;
-  doors.tls = port_tls(tls, config.security, "native");
+  doors.tls = tls_for("native");
   doors.callers = {context, &context->cluster.callers};
   doors.login_timeout = config.security.login_timeout;
   // Far more than what sessions and links let wait: this is for those who send

@@ -1,6 +1,7 @@
 #include "covey/runtime/security.hpp"
 
 #include "covey/core/base/sha256.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/network/password.hpp"
 #include "covey/runtime/audit_log.hpp"
 #include "covey/runtime/wiring.hpp"
@@ -34,14 +35,21 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
 
 network::tls_context_ptr port_tls(const network::tls_context_ptr& tls,
                                   const security_section& settings,
-                                  const char* port) {
+                                  const char* port, node_source node) {
   if (!tls)
     return nullptr;
   auto audit = [port](const std::string& address, const std::string& reason) {
     write_audit({audit_entry::kind::failed_login, port, {}, address, reason});
   };
+  auto is_revoked
+    = [source = std::move(node)](const core::transport_identity& peer) {
+        auto context = source ? source() : nullptr;
+        return context
+               && core::is_revoked(*context->cluster.callers.policy(), peer);
+      };
   return tls->for_port(
-    {settings.allow_tls12 && std::string_view{port} != "native", audit});
+    {settings.allow_tls12 && std::string_view{port} != "native", audit,
+     is_revoked});
 }
 
 bool can_enforce(const core::epoch& epoch, const security_section& settings,

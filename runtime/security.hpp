@@ -18,11 +18,15 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
                                         network::tls_context::warning warn
                                         = {});
 
+/// Gives the node whose revoked certificates a port refuses, or null while it
+/// starts. Any thread may call it.
+using node_source = std::function<std::shared_ptr<const node_context>()>;
+
 /// The context for accepting connections on one port, which is named as in the
 /// audit log. Rejected certificates are written there. Null if `tls` is.
 network::tls_context_ptr port_tls(const network::tls_context_ptr& tls,
                                   const security_section& settings,
-                                  const char* port);
+                                  const char* port, node_source node = {});
 
 /// False, and `error`, if access control is on but the node could not prove to
 /// its peers that it is a node.

@@ -103,6 +103,11 @@ wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
   for (const auto& x : policy.users)
     if (in.verb() == wire::UserRequest::LIST || x.name == name)
       describe_user(policy, x, *out.add_users());
+  if (in.verb() == wire::UserRequest::LIST && !policy.retired.empty()) {
+    core::byte_writer retired{
+      *out.mutable_configuration()->mutable_retired_secrets()};
+    core::write_retired(retired, disclosed_retired(policy));
+  }
   return out;
 }
 
@@ -111,7 +116,7 @@ std::string why_unsafe_from(const wire::UserRequest& in, const caller& by,
   const auto& own = by.who.transport;
   for (const auto* request : {&in, &in.users()})
     for (const auto& x : request->revoked_certificates())
-      if (by.who.login.user.empty() && x.user() == own.name
+      if (x.user() == own.name
           && core::canonical_serial(x.serial()) == own.serial)
         return "this command uses certificate " + own.serial
                + ", and would lock itself out; run 'covey certs DIR --renew "

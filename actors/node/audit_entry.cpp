@@ -1,18 +1,12 @@
 #include "covey/actors/node/audit_entry.hpp"
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/cluster/access/retired_secrets.hpp"
 
 namespace covey {
 
 audit_entry certificate_login(const char* port,
                               const core::transport_identity& peer,
-                              const std::string& address,
-                              const core::access_policy* policy) {
-  if (policy != nullptr && policy->enforced
-      && is_revoked(*policy, peer.name, peer.serial))
-    return {audit_entry::kind::failed_login, port, peer.name, address,
-            "certificate " + peer.serial + " is revoked"};
+                              const std::string& address) {
   return {audit_entry::kind::login, port, peer.name, address, "certificate"};
 }
 

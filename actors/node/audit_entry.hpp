@@ -26,12 +26,10 @@ struct audit_entry {
   const char* outcome = nullptr;
 };
 
-/// The entry for a client that has presented a certificate: a login, or a
-/// failed one if the certificate is revoked.
+/// The entry for a client that has presented a valid certificate.
 audit_entry certificate_login(const char* port,
                               const core::transport_identity& peer,
-                              const std::string& address,
-                              const core::access_policy* policy);
+                              const std::string& address);
 
 struct node_context;
 

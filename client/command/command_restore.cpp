@@ -2,6 +2,7 @@
 
 #include "covey/client/archive/archive_commands.hpp"
 #include "covey/client/archive/backup_choice.hpp"
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/archive/restore_target.hpp"
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/restore_note.hpp"
@@ -14,6 +15,7 @@
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
+#include "covey/scanner.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -36,6 +38,18 @@ bool can_lead(const std::string& leaders, const wire::StatusReply& status) {
   return names.empty();
 }
 
+/// Ends the note of a keyspace that is complete, while the restore is not.
+constexpr const char* finished_mark = " done";
+
+/// What a restore does with one keyspace.
+enum class keyspace_step {
+  /// It must be empty.
+  begin,
+  resume,
+  add_missing_keys,
+  skip,
+};
+
 class restore_run {
 public:
   restore_run(const restore_arguments& opts, client& kv)
@@ -47,18 +61,20 @@ private:
   std::string name_of(const backup_keyspace& ks) const {
     return restored_name(opts_, ks);
   }
+  /// Empty if the backup has none of those that the arguments select.
+  std::vector<const backup_keyspace*> selected_keyspaces() const;
   /// Returns an error, or nothing.
-  std::string open_description(description_restore& settings,
-                               const wire::StatusReply& status);
+  std::string open_description(description_restore& settings);
   restore_note note_of(const backup_keyspace& ks) const {
     return {location_.store(), name_of(ks) + '@' + cluster_ + ".restoring"};
   }
-  /// An exit code, if it is not clear what --continue goes on with.
-  int check_begun(const backup_keyspace& ks);
-  void note_begin(const backup_keyspace& ks);
-  void warn_of_deleted_keys(const backup_keyspace& ks,
-                            const wire::KeyspaceStatus& here) const;
-  import_mode mode_for(const backup_keyspace& ks,
+  /// Fills `steps_`, and changes nothing. Returns an exit code.
+  int choose_step(const backup_keyspace& ks, const wire::StatusReply& status);
+  bool has_keys(const wire::KeyspaceStatus& here) const;
+  void write_note(const backup_keyspace& ks, const std::string& mark);
+  int restore_keyspaces(description_restore& settings,
+                        wire::StatusReply& status);
+  import_mode mode_for(const backup_keyspace& ks, keyspace_step step,
                        const wire::StatusReply& status) const;
   int fill(const backup_keyspace& ks, import_mode mode);
   /// What is to be known of the keyspace in the end, and the exit code.
@@ -68,6 +84,12 @@ private:
   client& kv_;
   std::string cluster_;
   bool uses_description_ = false;
+  /// In the order of the backup.
+  std::vector<std::pair<const backup_keyspace*, keyspace_step>> steps_;
+  /// A keyspace has keys that no unfinished restore has written.
+  bool is_in_use_ = false;
+  /// Nothing is left to continue, although damage may have been skipped.
+  bool is_complete_ = true;
   backup_location location_{opts_.location};
   chosen_backup chosen_ = choose_backup(location_, opts_, opts_.choice);
   const backup_chain& chain_ = chosen_.chain;
@@ -77,57 +99,85 @@ private:
   std::vector<std::string> damage_;
 };
 
-int restore_run::check_begun(const backup_keyspace& ks) {
-  const auto& newest = chain_.back().id;
-  auto begun = note_of(ks).read();
-  // A newer one may be of what the first half had brought back.
-  // An age selects other points each time.
-  auto is_explicit
-    = !opts_.choice.at.empty() && parse_time(opts_.choice.at, 0) != 0U;
-  if (!opts_.go_on || is_explicit || begun.empty() || begun == newest)
-    return exits::done;
-  return stop_restore("keyspace " + name_of(ks)
-                        + " was being restored from backup " + begun + ", but "
-                        + newest + " is newer: use --at " + begun
-                        + " to resume the original restore, or --at " + newest
-                        + " to switch to the newer backup",
-                      exits::usage);
+int restore_run::choose_step(const backup_keyspace& ks,
+                             const wire::StatusReply& status) {
+  const auto& id = chain_.back().id;
+  const auto* here = find_keyspace(status, name_of(ks));
+  auto note = opts_.go_on && here != nullptr ? note_of(ks).read() : "";
+  auto begun = note.substr(0, note.find(' '));
+  // Keys of two backups do not fit together, such as items and their indexes.
+  if (!begun.empty() && begun != id)
+    return stop_restore("keyspace " + name_of(ks)
+                          + " was being restored from backup " + begun
+                          + ", not " + id + ": use --at " + begun
+                          + " to resume, or empty the keyspace and restore "
+                            "without --continue",
+                        exits::usage);
+  auto step = begun.empty() ? keyspace_step::begin
+              : note == id  ? keyspace_step::resume
+                            : keyspace_step::skip;
+  // The index entries of a DynamoDB table are keys of their own.
+  if (opts_.adds_missing_keys && (here == nullptr || !here->ordered()))
+    step = keyspace_step::add_missing_keys;
+  if (here != nullptr && step == keyspace_step::begin
+      && (opts_.go_on || opts_.adds_missing_keys) && has_keys(*here)) {
+    if (opts_.adds_missing_keys)
+      return stop_restore("keyspace " + name_of(ks)
+                            + " is ordered, and old keys would corrupt the "
+                              "indexes of its tables: restore a table with "
+                              "--table, or choose another --keyspace",
+                          exits::rejected);
+    if (!opts_.with_description)
+      return stop_restore(
+        "keyspace " + name_of(ks)
+          + " is not empty, and no restore into it was interrupted. Use --as "
+            "NAME to restore into a new keyspace, or --missing-keys to add the "
+            "keys that it lacks",
+        exits::rejected);
+    step = keyspace_step::skip;
+    is_in_use_ = true;
+  }
+  steps_.emplace_back(&ks, step);
+  auto arguments = opts_;
+  arguments.go_on = step != keyspace_step::begin;
+  return here != nullptr && step != keyspace_step::skip
+           ? restore_target{arguments, kv_, false}.check(ks, *here)
+           : exits::done;
 }
 
-void restore_run::note_begin(const backup_keyspace& ks) {
+bool restore_run::has_keys(const wire::KeyspaceStatus& here) const {
+  scan_options what;
+  what.request = opts_.request;
+  what.request.keyspace = here.name();
+  what.collections = large_collections::truncated;
+  scanner pages{kv_, what};
+  for (scan_page page; here.standby() == 0 && pages.next(page);)
+    if (!checked(page).entries.empty())
+      return true;
+  return false;
+}
+
+void restore_run::write_note(const backup_keyspace& ks,
+                             const std::string& mark) {
   try {
-    if (!opts_.go_on)
-      note_of(ks).write(chain_.back().id);
+    note_of(ks).write(chain_.back().id + mark);
   } catch (const tool_error& error) {
-    std::fprintf(stderr,
-                 "covey: restore: %s. If the restore is interrupted, "
-                 "--continue will skip keys that were deleted.\n",
-                 error.what());
+    if (mark.empty())
+      print_warning("restore",
+                    error.what()
+                      + ("; if the restore is interrupted, empty keyspace "
+                         + name_of(ks) + " and begin again"));
   }
 }
 
-void restore_run::warn_of_deleted_keys(const backup_keyspace& ks,
-                                       const wire::KeyspaceStatus& here) const {
-  if (opts_.go_on && ks.keys != 0 && is_linearizable(here)
-      && note_of(ks).read().empty())
-    print_warning(
-      "restore",
-      "no restore of keyspace " + here.name()
-        + " was interrupted, so --continue also brings back the keys that were "
-          "deleted after the backup"
-        + (here.ordered() ? ", including stale index entries of DynamoDB tables"
-                          : ""));
-}
-
-import_mode restore_run::mode_for(const backup_keyspace& ks,
+import_mode restore_run::mode_for(const backup_keyspace& ks, keyspace_step step,
                                   const wire::StatusReply& status) const {
   const auto* here = find_keyspace(status, name_of(ks));
   if (is_linearizable(here != nullptr ? *here : ks.settings))
     return import_mode::insert;
-  if (!opts_.go_on)
-    return import_mode::restore;
-  return note_of(ks).read() == chain_.back().id ? import_mode::revive
-                                                : import_mode::complete;
+  return step == keyspace_step::begin    ? import_mode::restore
+         : step == keyspace_step::resume ? import_mode::revive
+                                         : import_mode::complete;
 }
 
 int restore_run::fill(const backup_keyspace& ks, import_mode mode) {
@@ -160,8 +210,10 @@ int restore_run::fill(const backup_keyspace& ks, import_mode mode) {
   to.finish();
   expired_ = to.expired();
   auto code = tell(ks, to.counts());
-  if (code == exits::done)
-    note_of(ks).remove();
+  is_complete_ = is_complete_
+                 && (code == exits::done
+                     || (opts_.choice.skips_damage && !was_interrupted()
+                         && to.counts().failures() == 0));
   return code;
 }
 
@@ -198,12 +250,15 @@ int restore_run::tell(const backup_keyspace& ks,
   }
   if (!damage_.empty() && !opts_.choice.skips_damage)
     return stop_restore(
-      damage_.front() + ". Use --skip-damaged to restore the undamaged data",
+      damage_.front()
+        + ". Add --continue --skip-damaged to restore the undamaged data",
       exits::unavailable);
   for (const auto& x : damage_)
     stop_restore(x, exits::unavailable);
+  std::string retry
+    = opts_.adds_missing_keys ? "Repeat the command" : "Use --continue";
   if (was_interrupted())
-    return stop_restore("interrupted. Use --continue to resume",
+    return stop_restore("interrupted. " + retry + " to resume",
                         exits::unavailable);
   if (!damage_.empty())
     return stop_restore(
@@ -216,37 +271,80 @@ int restore_run::tell(const backup_keyspace& ks,
                    "this user may not restore into keyspace " + name_of(ks)});
   if (counts.failures() > 0
       || counts.acknowledged + counts.deleted + expired_ != ks.keys)
-    return stop_restore("some keys were not restored. Retry with --continue",
+    return stop_restore("some keys were not restored. " + retry + " to retry",
                         exits::unavailable);
   return exits::done;
 }
 
-std::string restore_run::open_description(description_restore& settings,
-                                          const wire::StatusReply& status) {
-  if (opts_.choice.is_data_only || opts_.keyspace_given || !opts_.as.empty())
+std::string restore_run::open_description(description_restore& settings) {
+  const auto& newest = chain_.back();
+  if (opts_.choice.is_data_only)
     return {};
-  const auto& saved = chain_.back().description;
   // Filling gaps in a cluster must not undo what its operator has changed.
-  const auto& all = chain_.back().keyspaces;
-  if (opts_.go_on && !opts_.with_description && opts_.secrets_key.empty()
-      && std::none_of(all.begin(), all.end(), [this](const auto& ks) {
-           return note_of(ks).read() == chain_.back().id;
-         })) {
-    if (!saved.text.empty())
-      print_warning("restore", "quotas, ports and users stay as they are; "
-                               "--with-description restores them too");
-    return {};
-  }
-  auto is_supported
-    = !status.keyspaces().empty() && status.keyspaces(0).has_serves();
-  uses_description_ = is_supported && !saved.text.empty();
-  if (!uses_description_ && chain_.back().only.empty()
-      && chain_.back().point.number == 0)
+  auto is_whole = !opts_.keyspace_given && opts_.as.empty()
+                  && (!opts_.adds_missing_keys || opts_.with_description
+                      || !opts_.secrets_key.empty());
+  uses_description_ = is_whole && !newest.description.text.empty();
+  if (!uses_description_)
+    check_protection(opts_, kv_, newest);
+  if (is_whole && !uses_description_ && newest.only.empty()
+      && newest.point.number == 0)
     print_warning("restore",
-                  std::string{is_supported ? "the backup" : "the node"}
-                    + " is of a release before 0.5.0, so users, access control "
-                      "and quotas are not restored");
-  return settings.open(saved);
+                  "the backup is of a release before 0.5.0, so "
+                  "users, access control and quotas are not restored");
+  return is_whole ? settings.open(newest.description) : "";
+}
+
+std::vector<const backup_keyspace*> restore_run::selected_keyspaces() const {
+  std::vector<const backup_keyspace*> result;
+  for (const auto& ks : chain_.back().keyspaces)
+    if (!opts_.keyspace_given || ks.settings.name() == opts_.request.keyspace)
+      result.push_back(&ks);
+  return result;
+}
+
+int restore_run::restore_keyspaces(description_restore& settings,
+                                   wire::StatusReply& status) {
+  restore_target target{opts_, kv_, !uses_description_};
+  for (auto [ks, step] : steps_)
+    if (auto code = step != keyspace_step::skip ? target.make_ready(*ks, status)
+                                                : exits::done;
+        code != exits::done) {
+      is_complete_ = false;
+      return code;
+    }
+  for (auto [ks, step] : steps_) {
+    if (const auto* here = find_keyspace(status, name_of(*ks));
+        here != nullptr && step != keyspace_step::skip)
+      target.warn_of_settings(
+        *ks, uses_description_ ? settings.preview(*here) : *here,
+        can_lead(ks->settings.leaders(), status));
+    if (step == keyspace_step::begin)
+      write_note(*ks, "");
+  }
+  catch_interrupt();
+  auto result = exits::done;
+  std::string skipped;
+  for (auto [ks, step] : steps_) {
+    if (step == keyspace_step::skip) {
+      skipped += (skipped.empty() ? "" : ", ") + name_of(*ks);
+      continue;
+    }
+    auto code = fill(*ks, mode_for(*ks, step, status));
+    if (code == exits::done && step != keyspace_step::add_missing_keys)
+      write_note(*ks, finished_mark);
+    result = std::max(result, code);
+  }
+  if (!skipped.empty())
+    print_warning("restore", "these keyspaces have no unfinished restore, and "
+                             "keep their present keys: "
+                               + skipped);
+  if (chain_.back().point.number != 0 && result == exits::done && !is_in_use_)
+    print_warning(
+      "restore",
+      "the restored keys of linearizable keyspaces have new versions, "
+      "so earlier versions and fencing tokens no longer apply");
+  return result;
 }
 
 int restore_run::run() {
@@ -254,10 +352,7 @@ int restore_run::run() {
     return stop_restore("this is the backup of one table: name it with --table",
                         exits::usage);
   const auto& newest = chain_.back();
-  std::vector<const backup_keyspace*> wanted;
-  for (const auto& ks : newest.keyspaces)
-    if (!opts_.keyspace_given || ks.settings.name() == opts_.request.keyspace)
-      wanted.push_back(&ks);
+  auto wanted = selected_keyspaces();
   if (wanted.empty())
     return stop_restore("backup " + newest.id + " has no keyspace "
                           + opts_.request.keyspace,
@@ -266,53 +361,39 @@ int restore_run::run() {
     return stop_restore(
       "--as requires a single keyspace: select one with --keyspace",
       exits::usage);
-  auto status = kv_.describe(opts_.request);
-  if (auto code = static_cast<errc>(status.code()); code != errc::none)
-    return report("restore", {code, status.text(), false, false});
-  cluster_ = status.cluster();
+  auto status = describe_with_id(opts_, kv_);
+  // A rehearsal may restore into another cluster with the same name.
+  cluster_ = status.cluster() + '-' + text(status.cluster_id());
   note_cluster_clock(status);
-  // Before anything is written.
-  description_restore settings{opts_, kv_, description_rules_of(opts_)};
-  if (auto error = open_description(settings, status); !error.empty())
+  auto rules = description_rules_of(opts_);
+  rules.is_source = !opts_.with_description && status.cluster_id() != 0
+                    && status.cluster_id() == newest.point.cluster_id;
+  description_restore settings{opts_, kv_, rules};
+  if (auto error = open_description(settings); !error.empty())
     return stop_restore(error, exits::usage);
-  restore_target target{opts_, kv_, !uses_description_};
   for (const auto* ks : wanted)
-    if (auto code = check_begun(*ks); code != exits::done)
+    if (auto code = choose_step(*ks, status); code != exits::done)
       return code;
-  for (const auto* ks : wanted)
-    if (const auto* here = find_keyspace(status, name_of(*ks)))
-      if (auto code = target.check(*ks, *here); code != exits::done)
-        return code;
-  for (const auto* ks : wanted)
-    if (auto code = target.make_ready(*ks, status); code != exits::done)
-      return code;
-  for (const auto* ks : wanted) {
-    if (const auto* here = find_keyspace(status, name_of(*ks))) {
-      target.warn_of_settings(
-        *ks, uses_description_ ? settings.preview(*here) : *here,
-        can_lead(ks->settings.leaders(), status));
-      warn_of_deleted_keys(*ks, *here);
-    }
-    note_begin(*ks);
-  }
-  catch_interrupt();
-  auto result = exits::done;
-  for (const auto* ks : wanted)
-    result = std::max(result, fill(*ks, mode_for(*ks, status)));
-  if (newest.point.number != 0 && result == exits::done)
-    print_warning(
-      "restore",
-      "the restored keys of linearizable keyspaces have new versions, "
-      "so earlier versions and fencing tokens no longer apply");
-  if (!uses_description_)
-    return result;
+  // Its clients may have emptied the other keyspaces on purpose.
+  for (auto& [ks, step] : steps_)
+    if (is_in_use_ && step == keyspace_step::begin)
+      step = keyspace_step::skip;
+  // Nothing has been written so far.
+  if (uses_description_)
+    settings.protect();
+  auto result = restore_keyspaces(settings, status);
   // A quota could keep --continue from restoring the rest.
-  if (result == exits::done
-      || (opts_.choice.skips_damage && !was_interrupted()))
-    return std::max(result, settings.finish());
-  print_warning("restore",
-                "quotas, ports and users are restored only after all data");
-  return result;
+  if (!is_complete_) {
+    if (uses_description_)
+      print_warning("restore",
+                    "quotas and ports are restored only after all data");
+    return result;
+  }
+  auto code = uses_description_ ? settings.finish() : exits::done;
+  for (const auto* ks : wanted)
+    if (code == exits::done)
+      note_of(*ks).remove();
+  return std::max(result, code);
 }
 
 } // namespace

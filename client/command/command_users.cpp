@@ -138,15 +138,6 @@ std::string add_revoked(const std::string& path, wire::UserRequest& out) {
   return out.revoked_certificates_size() > known ? "" : error;
 }
 
-void warn_unless_enforced(const options& opts, client& kv) {
-  wire::UserRequest request;
-  request.set_verb(wire::UserRequest::IDENTIFY);
-  if (auto reply = kv.manage_users(request, opts.request);
-      reply.code() == 0 && !reply.enforced())
-    print_warning("user", "revoked certificates work until access control is "
-                          "on; run 'covey user enable'");
-}
-
 std::string user_change_json(const wire::UserRequest& request,
                              const wire::UserReply& reply) {
   nlohmann::ordered_json object;
@@ -192,8 +183,6 @@ int run_user(const options& opts, client& kv) {
       std::fprintf(stderr, "covey: user: %s.\n", for_terminal(error).c_str());
       return exits::usage;
     }
-  if (!request.revoked_certificates().empty())
-    warn_unless_enforced(opts, kv);
   auto reply = kv.manage_users(request, opts.request);
   if (reply.code() != 0)
     return report("user", {static_cast<errc>(reply.code()), reply.text()});

@@ -233,26 +233,38 @@ std::string cluster_plan::remove_keyspace(const std::string& name) {
 std::string cluster_plan::set_users(const core::access_policy& wanted) {
   core::access_change effect;
   effect.what = core::access_change::verb::replace;
-  effect.replacement = wanted;
+  effect.replacement = {wanted.enforced, wanted.users};
   effect.replaced_hash = core::policy_hash(epoch_.access);
   wire::UserRequest request;
   auto next = wanted;
   next.retired = epoch_.access.retired;
-  for (const auto& x : wanted.retired) {
-    if (x.what != core::retired_secret::kind::certificate
-        || is_revoked(next, x.user, x.fingerprint))
+  if (auto error = add_retired(next, wanted.retired); !error.empty())
+    return error;
+  auto& retired = effect.replacement.retired;
+  const auto& known = epoch_.access.retired;
+  for (const auto& x : next.retired) {
+    if (remembers(epoch_.access, x)
+        && std::any_of(known.begin(), known.end(), [&x](const auto& y) {
+             return y.hash.salt == x.hash.salt && y.hash.key == x.hash.key;
+           }))
       continue;
-    next.retired.push_back(x);
+    if (x.what != core::retired_secret::kind::certificate) {
+      retired.push_back(x);
+      continue;
+    }
     effect.revoked_certificates.emplace_back(x.user, x.fingerprint);
     auto& revoked = *request.add_revoked_certificates();
     revoked.set_user(x.user);
     revoked.set_serial(x.fingerprint);
   }
+  auto bytes = core::encode_policy(wanted);
+  if (core::byte_writer out{bytes}; !retired.empty())
+    core::write_retired(out, retired);
   if (effect.revoked_certificates.empty()
-      && core::encode_policy(wanted) == core::encode_policy(epoch_.access))
+      && bytes == core::encode_policy(epoch_.access))
     return {};
   request.set_verb(wire::UserRequest::REPLACE);
-  request.set_policy(core::encode_policy(wanted));
+  request.set_policy(bytes);
   request.set_replaced_hash(effect.replaced_hash);
   return add_step({request, user_differences(epoch_.access, next),
                    user_warnings(epoch_, next)},

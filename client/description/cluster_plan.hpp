@@ -41,6 +41,13 @@ public:
   const std::vector<step>& steps() const {
     return steps_;
   }
+  /// The user of this command. Empty for a node's certificate, or without TLS.
+  const std::string& own_user() const {
+    return node_.user();
+  }
+  bool uses_password() const {
+    return node_.by_password();
+  }
   /// Whether the user of this command keeps the role admin and a way to log in.
   bool keeps_own_access() const;
   /// As `core::shared_keyspace_warning`.
@@ -59,7 +66,7 @@ public:
   std::string change_keyspace(const wire::KeyspaceRequest& request,
                               std::vector<std::string> lines = {});
   std::string remove_keyspace(const std::string& name);
-  /// Call it once. The certificates in `wanted.retired` are revoked too.
+  /// Call it once. `wanted.retired` is added to the cluster's list.
   std::string set_users(const core::access_policy& wanted);
   /// Call it once. An empty value removes a setting.
   std::string set_settings(const core::cluster_settings& wanted);

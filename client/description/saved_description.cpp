@@ -1,9 +1,10 @@
 #include "covey/client/description/saved_description.hpp"
 
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/description/member_tls.hpp"
-#include "covey/client/description/user_secrets.hpp"
 #include "covey/core/base/base64.hpp"
+#include "covey/core/cluster/access/restored_users.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/network/password.hpp"
@@ -19,51 +20,53 @@ void add_listed_name(std::string& list, const std::string& name) {
   list += (list.empty() ? "" : ", ") + name;
 }
 
-/// For the users that exist already. Secrets may have been changed on purpose
-/// since the backup, so they are replaced only if `overwrites` is set.
-void restore_secrets(const core::access_policy& saved, bool overwrites,
-                     core::access_policy& out) {
-  std::string kept;
-  for (auto& x : out.users) {
-    const auto* old = saved.find(x.name);
-    if (old == nullptr || (old->passwords.empty() && old->access_keys.empty()))
-      continue;
-    auto restored = x;
-    restored.passwords = old->passwords;
-    restored.access_keys = old->access_keys;
-    if (overwrites
-        || (!x.by_certificate && !has_usable_password(x)
-            && x.access_keys.empty()))
-      x = restored;
-    else if (core::encode_policy({false, {x}})
-             != core::encode_policy({false, {restored}}))
-      add_listed_name(kept, x.name);
-  }
-  if (!kept.empty())
-    print_warning("restore", "these users keep their present passwords and "
-                             "access keys, which may differ from the backup's: "
-                               + kept
-                               + "; to replace them, repeat the command with "
-                                 "--continue --with-description");
+constexpr const char* way_without_users
+  = ". To give every client of this cluster access to the data, add "
+    "--data-only";
+
+void print_restored_step(const cluster_plan::step& x) {
+  for (const auto& line : x.lines)
+    std::fprintf(stderr, "covey: restore: %s\n", line.c_str());
 }
 
-/// A former primary has the users from before its failure. Those that the
-/// archive lacks stay, because the standby's own operators are among them.
-void take_saved_rights(const cluster_description& saved,
-                       core::access_policy& out) {
-  std::string others;
-  for (auto& x : out.users)
-    if (auto known = saved.users.find(x.name); known == saved.users.end()) {
-      add_listed_name(others, x.name);
-    } else {
-      x.role = known->second.rights.role;
-      x.grants = known->second.rights.grants;
-    }
-  if (!others.empty())
-    print_warning(
-      "restore",
-      "these users do not exist on the primary, but can still log in here: "
-        + others + "; remove unwanted ones with 'covey user remove'");
+wire::UserReply ask_for_users(const common_arguments& opts, client& kv,
+                              wire::UserRequest::Verb verb) {
+  wire::UserRequest request;
+  request.set_verb(verb);
+  return kv.manage_users(request, opts.request);
+}
+
+/// `own` is the reply to IDENTIFY.
+bool may_list_users(const wire::UserReply& own) {
+  if (own.unrestricted() || own.users().empty())
+    return own.unrestricted();
+  const auto& grants = own.users(0).grants();
+  return own.users(0).role() == static_cast<uint32_t>(core::cluster_role::admin)
+         || std::any_of(grants.begin(), grants.end(), [](const auto& x) {
+              return x.keyspace() == core::all_keyspaces;
+            });
+}
+
+void require_access_control(const common_arguments& opts, client& kv,
+                            const std::string& reason) {
+  if (!checked_reply(ask_for_users(opts, kv, wire::UserRequest::IDENTIFY))
+         .enforced())
+    throw tool_error{reason
+                       + ", and access control is off in this cluster. Add the "
+                         "users and switch it on first, with 'covey apply' or "
+                         "'covey user enable'"
+                       + way_without_users,
+                     tool_error::kind::rejected};
+}
+
+/// The user of this command, with the role admin and its present way to log in.
+core::user as_administrator(const cluster_plan& plan) {
+  const auto* known = plan.epoch().access.find(plan.own_user());
+  auto result = known != nullptr ? *known : core::user{};
+  result.name = plan.own_user();
+  result.role = core::cluster_role::admin;
+  result.by_certificate = result.by_certificate || !plan.uses_password();
+  return result;
 }
 
 /// An archiver saves the description after every change of the cluster.
@@ -82,6 +85,38 @@ bool is_replaced(const core::keyspace_option& option,
              || option.key == "serves");
 }
 
+/// `users` stays empty if the caller may not list them.
+failure fetch_description(const common_arguments& opts, client& kv,
+                          const wire::StatusReply& status,
+                          wire::UserReply& users, saved_description& out) {
+  auto own = ask_for_users(opts, kv, wire::UserRequest::IDENTIFY);
+  if (own.code() != 0)
+    return {static_cast<errc>(own.code()), own.text()};
+  out.is_protected = own.enforced();
+  // Asking in vain would add a refusal to the audit log with every backup.
+  auto code = errc::permission_denied;
+  if (may_list_users(own)) {
+    users = ask_for_users(opts, kv, wire::UserRequest::LIST);
+    code = static_cast<errc>(users.code());
+  }
+  if (code == errc::permission_denied)
+    warn_of_omission(opts, "the users are left out, because listing them needs "
+                           "the grant '*=read' and nodes of release 0.7.0");
+  else if (code != errc::none)
+    return {code, users.text()};
+  out.text = description_text(status, code == errc::none ? &users : nullptr);
+  return {};
+}
+
+bool add_saved_retired(const std::optional<std::string>& bytes,
+                       core::access_policy& out) {
+  if (!bytes || bytes->empty())
+    return bytes.has_value();
+  std::vector<core::retired_secret> entries;
+  core::byte_reader in{*bytes};
+  return core::read_retired(in, entries) && add_retired(out, entries).empty();
+}
+
 } // namespace
 
 failure save_description(const common_arguments& opts, client& kv,
@@ -89,41 +124,72 @@ failure save_description(const common_arguments& opts, client& kv,
                          const std::string& secrets_key,
                          saved_description& out) {
   failure error;
+  auto is_backup = opts.command == "backup";
+  if (is_backup && opts.keyspace_given) {
+    auto own = ask_for_users(opts, kv, wire::UserRequest::IDENTIFY);
+    out.is_protected = own.enforced();
+    return {static_cast<errc>(own.code()), own.text()};
+  }
   if (!secrets_key.empty()) {
     auto plan = cluster_plan::begin(opts, kv, error);
     if (!plan)
       return error;
+    const auto& policy = plan->epoch().access;
     out.secrets = core::base64_encode(
-      network::seal(core::encode_policy(plan->epoch().access), secrets_key));
+      network::seal(core::encode_policy(policy), secrets_key));
+    std::string retired;
+    core::byte_writer writer{retired};
+    core::write_retired(writer, policy.retired);
+    if (!policy.retired.empty())
+      out.retired_secrets
+        = core::base64_encode(network::seal(retired, secrets_key));
   }
-  wire::UserRequest request;
   wire::UserReply users;
-  for (auto verb : {wire::UserRequest::IDENTIFY, wire::UserRequest::LIST}) {
-    request.set_verb(verb);
-    users = kv.manage_users(request, opts.request);
-    if (users.code() != 0)
-      return {static_cast<errc>(users.code()), users.text()};
-    // Asking in vain would add a refusal to the audit log with every backup.
-    if (verb == wire::UserRequest::IDENTIFY && !users.unrestricted()
-        && (users.users().empty()
-            || users.users(0).role()
-                 != static_cast<uint32_t>(core::cluster_role::admin))) {
-      warn_of_omission(
-        opts,
-        "the users are left out, because only the role admin may list them");
-      out.text = description_text(status, nullptr);
-      return {};
-    }
-  }
-  out.text = description_text(status, &users);
-  if (opts.command == "backup" && out.secrets.empty()
+  error = fetch_description(opts, kv, status, users, out);
+  out.retired = core::base64_encode(users.configuration().retired_secrets());
+  if (is_backup && out.secrets.empty()
       && std::any_of(users.users().begin(), users.users().end(),
                      [](const auto& x) {
                        return x.passwords() != 0 || !x.access_key_ids().empty();
                      }))
-    warn_of_omission(opts, "passwords and access keys are left out; add "
-                           "--secrets-key-file to save them encrypted");
-  return {};
+    warn_of_omission(opts, "passwords and access keys are left out; an "
+                           "administrator can add --secrets-key-file to save "
+                           "them encrypted");
+  return error;
+}
+
+void check_protection(const common_arguments& opts, client& kv,
+                      const backup_manifest& saved) {
+  const auto& text = saved.description.text;
+  description_errors ignored;
+  // Only a user with restricted rights has left the users out.
+  auto is_protected
+    = saved.description.is_protected
+      || (!text.empty()
+          && read_description(ini::parse_config_text(text), ignored)
+               .is_enforced.value_or(true));
+  auto is_lost = text.empty() && saved.only.empty() && saved.point.number != 0;
+  // Access control needs TLS.
+  if (!is_protected && !(is_lost && opts.tls.any()))
+    return;
+  if (auto id = saved.point.cluster_id;
+      id == 0 || id != checked_reply(kv.describe(opts.request)).cluster_id())
+    require_access_control(opts, kv,
+                           is_protected
+                             ? "access control has protected the saved data"
+                             : "the saved users are lost");
+}
+
+void protect_standby(const common_arguments& opts, client& kv,
+                     const saved_description& saved,
+                     const std::string& secrets_key) {
+  description_restore restore{
+    opts, kv, {saved.secrets.empty() ? "" : secrets_key, false, true}};
+  if (auto error = restore.open(saved); !error.empty())
+    throw tool_error{error, tool_error::kind::usage};
+  // Otherwise the promotion requires access control.
+  if (restore.has_users())
+    restore.protect();
 }
 
 std::string description_restore::open(const saved_description& saved) {
@@ -133,17 +199,40 @@ std::string description_restore::open(const saved_description& saved) {
     return "cannot read the backup's description (" + errors.lines.front()
            + "); upgrade covey, or add --data-only";
   has_sealed_secrets_ = !saved.secrets.empty();
-  if (rules_.secrets_key.empty())
-    return {};
-  if (!has_sealed_secrets_)
+  if (!rules_.secrets_key.empty() && !has_sealed_secrets_)
     return std::string{"the backup has no secrets; omit --secrets-key-file"}
-           + (rules_.promotes ? "" : ", or choose another backup with --at");
-  if (auto bytes = network::unseal(
-        core::base64_decode(saved.secrets).value_or(""), rules_.secrets_key))
-    secrets_ = core::decode_policy(*bytes);
-  return secrets_ ? ""
-                  : "the key does not decrypt the backup's secrets; use the "
-                    "file that 'covey backup' was given. Nothing was restored";
+           + (rules_.is_standby ? "" : ", or choose another backup with --at");
+  return read_users(saved);
+}
+
+std::string description_restore::read_users(const saved_description& saved) {
+  auto decrypt = [this](const std::string& text) {
+    return text.empty() || rules_.secrets_key.empty()
+             ? std::optional{std::string{}}
+             : network::unseal(core::base64_decode(text).value_or(""),
+                               rules_.secrets_key);
+  };
+  auto secrets = rules_.secrets_key.empty()
+                   ? std::optional{core::access_policy{}}
+                   : core::decode_policy(decrypt(saved.secrets).value_or(""));
+  if (!secrets)
+    return "the key does not decrypt the backup's secrets; use the file that "
+           "'covey backup' was given. Nothing was restored";
+  users_.enforced = wanted_.is_enforced.value_or(false);
+  for (const auto& [name, x] : wanted_.users) {
+    auto& user = users_.users.emplace_back(x.rights);
+    if (const auto* whole = secrets->find(name)) {
+      user.passwords = whole->passwords;
+      user.access_keys = whole->access_keys;
+    }
+    for (const auto& serial : x.revoked_certificates)
+      core::revoke_certificate(users_, name, serial);
+  }
+  if (!add_saved_retired(decrypt(saved.retired_secrets), users_)
+      || !add_saved_retired(core::base64_decode(saved.retired), users_))
+    return std::string{"cannot read the backup's revocations; upgrade covey"}
+           + way_without_users;
+  return {};
 }
 
 wire::KeyspaceStatus
@@ -203,71 +292,111 @@ void description_restore::plan_keyspace(const std::string& name,
       add(option.key);
 }
 
-void description_restore::plan_users(cluster_plan& plan) const {
-  if (!wanted_.is_enforced)
-    return print_warning(
-      "restore",
-      "the backup has no users, because it was taken without the role admin; "
-      "add them and switch access control on with 'covey apply'");
-  const auto current = plan.epoch().access;
-  auto next = current;
-  if (secrets_)
-    restore_secrets(*secrets_, rules_.with_description || rules_.promotes,
-                    next);
-  if (rules_.promotes)
-    take_saved_rights(wanted_, next);
-  std::string skipped;
-  std::string locked;
-  for (const auto& [name, x] : wanted_.users) {
-    for (const auto& serial : x.revoked_certificates)
-      core::revoke_certificate(next, name, serial);
-    if (current.find(name) != nullptr)
-      continue;
-    // An administrator may have removed the user since the backup.
-    if (current.enforced && !secrets_) {
-      add_listed_name(skipped, name);
-    } else if (const auto* whole = secrets_ ? secrets_->find(name) : nullptr) {
-      next.users.push_back(*whole);
-    } else {
-      if (auto& added = next.users.emplace_back(x.rights);
-          !added.by_certificate)
-        added.passwords = {unusable_password()};
-      if (x.has_password.value_or(false)
-          || (x.access_key_ids && !x.access_key_ids->empty()))
-        add_listed_name(locked, name);
-    }
-  }
-  std::sort(next.users.begin(), next.users.end(),
-            [](const auto& x, const auto& y) {
-              return x.name < y.name;
-            });
-  if (*wanted_.is_enforced && !current.enforced) {
-    auto problem = check_members_use_tls(opts_, kv_);
-    next.enforced = problem.code == errc::none;
-    if (!next.enforced)
-      print_warning("restore",
-                    "access control stays OFF, unlike in the backup: "
-                      + problem.text);
-  }
+void description_restore::protect() {
+  if (std::exchange(is_protected_, true))
+    return;
+  if (!has_users())
+    return require_access_control(
+      opts_, kv_, "the backup lacks the users who had access to its data");
+  failure error;
+  auto plan = cluster_plan::begin(opts_, kv_, error);
+  if (error.code == errc::permission_denied && users_.enforced)
+    require_access_control(opts_, kv_, "only the role admin can restore users");
+  // Restoring data has never needed the role admin.
+  if (error.code == errc::permission_denied)
+    return;
+  if (!plan)
+    throw tool_error{error.text, error.code};
+  const auto current = plan->epoch().access;
+  auto restored = current;
+  restored.enforced = current.enforced || users_.enforced;
+  if (!rules_.is_source)
+    restored = restored_users(
+      current, users_,
+      {rules_.with_description, rules_.is_standby, plan->own_user()});
+  auto next = restored;
+  if (next.enforced && !plan->own_user().empty())
+    put_user(next, as_administrator(*plan));
+  auto why = next.enforced && !current.enforced
+               ? check_members_use_tls(opts_, kv_).text
+               : std::string{};
+  if (why.empty())
+    why = problem_of(restored);
+  if (why.empty())
+    why = plan->set_users(next);
+  error = why.empty() ? plan->send(opts_, kv_, print_restored_step)
+                      : failure{errc::change_refused, why};
+  if (error.code != errc::none)
+    throw tool_error{
+      "cannot restore the users and access control: " + error.text
+        + (error.code == errc::change_refused ? way_without_users : ""),
+      error.code};
+  restored_ = std::move(restored);
+}
+
+void description_restore::plan_own_user(cluster_plan& plan) const {
+  auto next = plan.epoch().access;
+  next.retired = restored_->retired;
+  remove_user(next, plan.own_user());
+  if (const auto* own = restored_->find(plan.own_user()))
+    put_user(next, *own);
   if (auto error = plan.set_users(next); !error.empty())
-    return print_warning(
-      "restore", "the users and access control are not restored: " + error);
-  if (!skipped.empty())
-    print_warning("restore",
-                  "access control is on already, so these users are not added: "
-                    + skipped + "; add them with 'covey apply'");
-  if (!locked.empty())
-    print_warning(
-      "restore",
-      "these users lack their passwords and access keys, because "
-        + std::string{has_sealed_secrets_ ? "this command" : "the backup"}
-        + " had no --secrets-key-file: " + locked
-        + "; set them with 'covey apply' or 'covey user alter'");
+    throw tool_error{"the data is restored, but user " + plan.own_user()
+                     + " is still an administrator: " + error};
   if (!plan.keeps_own_access())
     print_warning(
       "restore",
       "the user of this command is no administrator in the backup; from now "
       "on, use a restored administrator or a node's certificate");
+}
+
+void description_restore::warn_of_users(
+  const core::access_policy& restored) const {
+  std::string others;
+  std::string locked;
+  std::string different;
+  for (const auto& x : restored.users) {
+    const auto* saved = users_.find(x.name);
+    if (saved == nullptr) {
+      add_listed_name(others, x.name);
+      continue;
+    }
+    const auto& listed = wanted_.users.at(x.name);
+    auto shown = x;
+    if (!has_usable_password(*saved))
+      shown.passwords = saved->passwords;
+    if (saved->access_keys.empty())
+      shown.access_keys.clear();
+    if ((listed.has_password.value_or(false) && !has_usable_password(x))
+        || (listed.access_key_ids && !listed.access_key_ids->empty()
+            && x.access_keys.empty()))
+      add_listed_name(locked, x.name);
+    else if (core::encode_policy({false, {shown}})
+             != core::encode_policy({false, {*saved}}))
+      add_listed_name(different, x.name);
+  }
+  if (rules_.is_standby && !others.empty())
+    print_warning(
+      "restore",
+      "these users do not exist on the primary, but can still log in here: "
+        + others + "; remove unwanted ones with 'covey user remove'");
+  if (!locked.empty())
+    print_warning("restore",
+                  "these users lack their passwords and access keys"
+                    + (!rules_.secrets_key.empty()
+                         ? ""
+                         : ", because "
+                             + std::string{has_sealed_secrets_ ? "this command"
+                                                               : "the backup"}
+                             + " had no --secrets-key-file")
+                    + ": " + locked
+                    + "; set them with 'covey apply' or 'covey user alter'");
+  if (!different.empty() && !rules_.with_description && !rules_.is_standby)
+    print_warning("restore", "these users keep secrets or lesser rights that "
+                             "differ from the backup's: "
+                               + different
+                               + "; to replace them, repeat the command with "
+                                 "--continue --with-description");
 }
 
 void description_restore::plan_settings(cluster_plan& plan) const {
@@ -289,20 +418,20 @@ void description_restore::plan_settings(cluster_plan& plan) const {
 }
 
 int description_restore::finish(bool with_keyspaces, bool with_users) {
+  protect();
   failure error;
   auto plan = cluster_plan::begin(opts_, kv_, error);
   if (plan) {
     for (const auto& name : keyspaces_in_order(wanted_, plan->epoch()))
       if (with_keyspaces)
         plan_keyspace(name, *plan);
-    if (with_users) {
-      plan_users(*plan);
+    if (with_users && restored_)
+      plan_own_user(*plan);
+    if (with_users && restored_ && !rules_.is_source)
+      warn_of_users(*restored_);
+    if (with_users)
       plan_settings(*plan);
-    }
-    error = plan->send(opts_, kv_, [](const cluster_plan::step& x) {
-      for (const auto& line : x.lines)
-        std::fprintf(stderr, "covey: restore: %s\n", line.c_str());
-    });
+    error = plan->send(opts_, kv_, print_restored_step);
     for (const auto& line : plan->warnings())
       print_warning("restore", line);
   }
@@ -312,10 +441,10 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
                 "the data is restored, but not all quotas, ports and users: "
                   + to_string(error.code) + ": " + error.text
                   + "; an administrator can repeat the command with "
-                  + (rules_.promotes ? "" : "--continue ")
+                  + (rules_.is_standby ? "" : "--continue ")
                   + "--with-description");
   // Restoring data has never needed the role admin.
-  return error.code == errc::permission_denied && !secrets_
+  return error.code == errc::permission_denied && rules_.secrets_key.empty()
            ? exits::done
            : exit_code(error.code);
 }

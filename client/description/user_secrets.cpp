@@ -39,21 +39,18 @@ bool has_key(const core::user& x, const core::access_key& key) {
   return known != nullptr && known->secret == key.secret;
 }
 
+/// `hash` may have been cut by `core::disclosed_retired`.
+bool may_be_password(const core::password_hash& hash,
+                     const std::string& password) {
+  if (hash.key.size() == core::password_hash::key_bytes)
+    return network::is_password(hash, password);
+  return hash.key.empty()
+         || hash.iterations != core::password_hash::usual_iterations
+         || network::key_of_password(password, hash.salt).rfind(hash.key, 0)
+              == 0;
+}
+
 } // namespace
-
-core::password_hash unusable_password() {
-  return {
-    core::password_hash::usual_iterations,
-    network::generate_password().substr(0, core::password_hash::salt_bytes),
-    std::string(core::password_hash::key_bytes, '\0')};
-}
-
-bool has_usable_password(const core::user& x) {
-  return std::any_of(
-    x.passwords.begin(), x.passwords.end(), [](const auto& hash) {
-      return hash.key.find_first_not_of('\0') != std::string::npos;
-    });
-}
 
 void user_secrets::generate(const described_option& file,
                             const std::string& text) {
@@ -90,8 +87,17 @@ user_secrets::read_hash(const described_option& file, const core::user& owner,
     if (network::is_password(hash, *password))
       return hash;
   for (const auto& old : retired_passwords_for(policy, owner.name))
-    if (network::is_password(old.hash, *password)) {
-      refuse_retired(file, "a password", old.user);
+    if (may_be_password(old.hash, *password)) {
+      if (!old.hash.key.empty())
+        refuse_retired(file, "a password", old.user);
+      else
+        errors_.add(file.line,
+                    path + " may have a password that was taken from user "
+                      + old.user
+                      + " before the cluster was restored without its secrets; "
+                        "if it is a good one, set it with 'covey user "
+                      + (policy.find(owner.name) != nullptr ? "alter " : "add ")
+                      + owner.name + " --password-stdin'");
       return std::nullopt;
     }
   return network::hash_password(*password);
@@ -212,10 +218,7 @@ core::user user_secrets::complete(const described_user& x,
     keys = current->access_keys;
   }
   auto known_errors = errors_.lines.size();
-  if (result.by_certificate
-      && !retired_of(policy, result.name,
-                     core::retired_secret::kind::certificate_login)
-            .empty())
+  if (result.by_certificate && has_lost_certificate_login(policy, result.name))
     errors_.add(x.line,
                 "a command has ended the logins of user " + result.name
                   + " by certificate; remove them from the description too, or "

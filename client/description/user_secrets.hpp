@@ -8,11 +8,6 @@
 
 namespace covey::client {
 
-/// For a user who is restored without secrets, because every user needs some
-/// credentials. No known password has this hash.
-core::password_hash unusable_password();
-bool has_usable_password(const core::user& x);
-
 /// A secret comes from its file, or else stays as the cluster has it. If
 /// neither has one, a new one is generated for the file. A file with a retired
 /// secret is an error.

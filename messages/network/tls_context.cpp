@@ -186,8 +186,11 @@ std::unique_ptr<tls_session> tls_context::accept(int socket,
     error = "OpenSSL does not support TLS 1.2";
     return nullptr;
   }
-  if (port_.on_rejection)
-    watch_rejections(*ssl, port_.on_rejection);
+  if (port_.on_rejection
+      && !watch_rejections(*ssl, port_.on_rejection, port_.is_revoked)) {
+    error = "OpenSSL is out of memory";
+    return nullptr;
+  }
   auto result = std::make_unique<tls_session>(std::move(ssl), socket);
   result->allows_plaintext = impl_->options.mode != tls_mode::required;
   return result;

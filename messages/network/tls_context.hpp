@@ -16,8 +16,9 @@ namespace covey::network {
 /// How the connections of one port differ from those of another.
 struct tls_port {
   bool allows_tls12 = false;
-  /// May be empty.
+  /// Both or neither may be empty.
   rejection_handler on_rejection;
+  revocation_check is_revoked;
 };
 
 /// Thread-safe. Files that change are read again before the next connection,

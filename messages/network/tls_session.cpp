@@ -38,16 +38,19 @@ std::string common_name(X509& certificate) {
   return result;
 }
 
-core::transport_identity tls_session::peer() const {
+core::transport_identity identity_of(X509& certificate) {
   using kind = core::transport_identity::kind;
-  auto* certificate = SSL_get0_peer_certificate(ssl_.get());
-  if (certificate == nullptr)
-    return {kind::anonymous, {}};
   auto serves
-    = X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
+    = X509_check_purpose(&certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
   return {serves ? kind::node_certificate : kind::client_certificate,
-          common_name(*certificate),
-          core::canonical_serial(serial_text_of(*certificate)).value_or("")};
+          common_name(certificate),
+          core::canonical_serial(serial_text_of(certificate)).value_or("")};
+}
+
+core::transport_identity tls_session::peer() const {
+  if (auto* certificate = SSL_get0_peer_certificate(ssl_.get()))
+    return identity_of(*certificate);
+  return {core::transport_identity::kind::anonymous, {}};
 }
 
 tls_session::tls_session(ssl_ptr ssl, int socket)

@@ -13,6 +13,8 @@ namespace covey::network {
 
 /// Empty unless the subject has exactly one common name.
 std::string common_name(X509& certificate);
+/// Of a certificate that has been verified.
+core::transport_identity identity_of(X509& certificate);
 
 /// What became of a step.
 enum class io_step {

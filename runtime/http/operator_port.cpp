@@ -79,7 +79,10 @@ operator_port::open(const node_config& settings, worker_latencies latencies,
     security.tls = network::tls_mode::required;
     // Probes have no certificate.
     security.client_certificate = network::client_certificates::optional;
-    config.tls = port_tls(tls_context_of(security), security, "http");
+    config.tls = port_tls(tls_context_of(security), security, "http",
+                          [port = result.get()] {
+                            return port->node();
+                          });
   }
   config.address = at.address;
   config.port = at.port;
@@ -298,8 +301,7 @@ void operator_port::answer_user(const std::string& path,
   auto policy = context->cluster.callers.policy();
   core::permissions may{*policy, who};
   if (who.login.user.empty() && !who.name().empty())
-    record_audit(*context, certificate_login("http", who.transport, address,
-                                             policy.get()));
+    record_audit(*context, certificate_login("http", who.transport, address));
   if (may.has(core::cluster_role::monitor))
     return answer_page(
       path, std::make_shared<const caller>(caller{who, {}, policy, may}),

@@ -179,14 +179,12 @@ network::middleman_config port_broker::connection_settings() {
   };
   result.identified
     = [this](port_connections::handle x, const core::transport_identity& peer) {
-        auto* session = connections_.find(x);
+        auto* session = connections_.identify(x, peer);
         if (session == nullptr)
           return;
         if (!peer.name.empty())
-          record_audit(
-            *worker_.node,
-            certificate_login(config_.protocol, peer, self_.remote_addr(x),
-                              worker_.node->cluster.callers.policy().get()));
+          record_audit(*worker_.node, certificate_login(config_.protocol, peer,
+                                                        self_.remote_addr(x)));
         protocol_.identify(*session, peer);
       };
   result.handshake_limit
@@ -267,6 +265,7 @@ void port_broker::report_full_port() {
 
 void port_broker::receive(const caf::io::new_data_msg& x) {
   protocol_.refresh();
+  connections_.close_revoked(host_.view().id());
   if (x.buf.empty()) {
     if (auto* session = connections_.find(x.handle))
       session->end_input();
@@ -385,6 +384,7 @@ bool port_broker::sweep() {
   // A session may begin its next pause in the call.
   while (!pauses_us_.empty() && pauses_us_.begin()->first < now_us)
     pauses_us_.extract(pauses_us_.begin()).mapped()();
+  connections_.close_revoked(host_.view().id());
   check_drained();
   report_buffers(memory_.held());
   auto now = now_ms();

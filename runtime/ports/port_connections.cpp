@@ -1,6 +1,7 @@
 #include "covey/runtime/ports/port_connections.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/cluster/access/retired_secrets.hpp"
 
 #include <algorithm>
 #include <linux/sockios.h>
@@ -10,6 +11,7 @@ namespace covey::runtime {
 
 namespace {
 
+constexpr std::string_view revoked_reason = "its certificate is revoked";
 /// A connection buffers two such chunks outside the memory budget.
 constexpr size_t max_write_bytes = 128 << 10;
 
@@ -102,6 +104,32 @@ port_session* port_connections::find(handle x) {
 
 std::string port_connections::address_of(handle x) {
   return self_.remote_addr(x) + ":" + std::to_string(self_.remote_port(x));
+}
+
+port_session* port_connections::identify(handle x,
+                                         const core::transport_identity& peer) {
+  auto i = connections_.find(x);
+  if (i == connections_.end())
+    return nullptr;
+  i->second.peer = peer;
+  if (!is_revoked(*node_.cluster.callers.policy(), peer))
+    return i->second.session.get();
+  i->second.session->kill(revoked_reason);
+  return nullptr;
+}
+
+void port_connections::close_revoked(const core::epoch_id& epoch) {
+  if (std::exchange(checked_epoch_, epoch) == epoch)
+    return;
+  auto before = std::exchange(checked_policy_, node_.cluster.callers.policy());
+  if (!revokes_more(*before, *checked_policy_))
+    return;
+  std::vector<std::shared_ptr<port_session>> revoked;
+  for (const auto& [x, c] : connections_)
+    if (is_revoked(*checked_policy_, c.peer))
+      revoked.push_back(c.session);
+  for (const auto& session : revoked)
+    session->kill(revoked_reason);
 }
 
 void port_connections::receive(handle x, std::string_view bytes) {

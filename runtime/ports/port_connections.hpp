@@ -41,6 +41,12 @@ public:
   std::shared_ptr<void> evict_pending_login();
   /// Null if the connection has been closed.
   port_session* find(handle x);
+  /// As `find`, after the TLS handshake. Ends the session if the certificate
+  /// has been revoked meanwhile.
+  port_session* identify(handle x, const core::transport_identity& peer);
+  /// Ends the sessions whose certificate is revoked. Call it before input is
+  /// received. It does nothing until the epoch changes.
+  void close_revoked(const core::epoch_id& epoch);
   size_t size() const {
     return connections_.size();
   }
@@ -77,6 +83,7 @@ private:
   struct connection : admitted_client {
     client_registry::registration registration;
     caf::io::scribe_ptr stream;
+    core::transport_identity peer{};
     /// The file descriptor, which `stream` owns. A handle is not one.
     int socket = -1;
     uint64_t heard_ms = 0;
@@ -134,6 +141,9 @@ private:
   /// The oldest first. Some may have logged in since they were added.
   std::set<std::pair<uint64_t, handle>> pending_logins_;
   network::rare_word warn_of_logins_;
+  /// When `close_revoked` last looked.
+  core::epoch_id checked_epoch_;
+  policy_ptr checked_policy_ = node_.cluster.callers.policy();
   bool is_draining_ = false;
 };
 

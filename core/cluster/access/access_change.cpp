@@ -72,7 +72,7 @@ std::string change_users(access_policy& policy, const access_change& change) {
       return "the users were changed meanwhile; run the command again";
     policy.enforced = change.replacement.enforced;
     policy.users = change.replacement.users;
-    return {};
+    return add_retired(policy, change.replacement.retired);
   }
   if (change.what == verb::enable || change.what == verb::disable) {
     policy.enforced = change.what == verb::enable;
@@ -112,7 +112,8 @@ std::string encode_policy(const access_policy& x) {
 std::optional<access_policy> decode_policy(std::string_view bytes) {
   access_policy result;
   byte_reader in{bytes};
-  if (bytes.size() > max_policy_bytes || !read_policy(in, result) || !in.done()
+  if (bytes.size() > 2 * max_policy_bytes || !read_policy(in, result)
+      || !(in.done() || read_retired(in, result.retired)) || !in.done()
       || !problem_of(result).empty())
     return std::nullopt;
   return result;

@@ -26,8 +26,7 @@ const user* user_of(const access_policy& policy, const credentials& who) {
     return found != nullptr && found->has_password(who.login.salt) ? found
                                                                    : nullptr;
   }
-  if (who.transport.what != transport_kind::client_certificate
-      || is_revoked(policy, who.transport.name, who.transport.serial))
+  if (who.transport.what != transport_kind::client_certificate)
     return nullptr;
   const auto* found = policy.find(who.transport.name);
   return found != nullptr && found->by_certificate ? found : nullptr;
@@ -38,8 +37,7 @@ std::string unknown_user(const credentials& who) {
       && who.transport.what == transport_kind::client_certificate)
     return "the certificate of " + printable_name(who.transport.name)
            + " belongs to no user, or is revoked; log in with a password, or "
-             "have an "
-             "administrator run 'covey user add NAME --certificate'";
+             "have an administrator run 'covey user add NAME --certificate'";
   return "the cluster requires a login; give a user name and password";
 }
 
@@ -56,6 +54,8 @@ std::string credentials::describe() const {
 }
 
 permissions::permissions(const access_policy& policy, const credentials& who) {
+  if (is_revoked(policy, who.transport))
+    return;
   if (policy.enforced)
     unrestricted_ = who.is_node() && who.login.user.empty();
   else

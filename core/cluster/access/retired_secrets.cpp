@@ -2,6 +2,7 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/base/sha256.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -14,6 +15,20 @@ using retired_kind = retired_secret::kind;
 
 /// RFC 5280 allows 20 bytes.
 constexpr size_t max_serial_digits = 64;
+
+/// The fingerprint of logins by certificate that a description has ended.
+constexpr const char* ended_by_description = "description";
+
+bool is_same_secret(const retired_secret& x, const retired_secret& y) {
+  return x.what == y.what && x.user == y.user && x.hash.salt == y.hash.salt
+         && x.fingerprint == y.fingerprint;
+}
+
+bool is_allowed_again(const access_policy& x, const retired_secret& entry) {
+  const auto* owner = x.find(entry.user);
+  return entry.what == retired_kind::certificate_login && owner != nullptr
+         && owner->by_certificate;
+}
 
 std::string fingerprint_of(const access_key& key) {
   return std::string{view_of(sha256({key.id, key.secret}))};
@@ -47,6 +62,20 @@ bool is_well_formed(const retired_secret& x) {
 
 } // namespace
 
+password_hash unusable_password() {
+  return {password_hash::usual_iterations,
+          std::string(password_hash::salt_bytes, '\0'),
+          std::string(password_hash::key_bytes, '\0')};
+}
+
+bool is_usable(const password_hash& x) {
+  return x.key != unusable_password().key;
+}
+
+bool has_usable_password(const user& x) {
+  return std::any_of(x.passwords.begin(), x.passwords.end(), is_usable);
+}
+
 std::optional<std::string> canonical_serial(std::string_view text) {
   std::string result;
   for (unsigned char c : text)
@@ -67,22 +96,70 @@ void retire_secrets(const access_policy& from, access_policy& to,
     const auto* found = to.find(old.name);
     const auto& now = found != nullptr ? *found : removed;
     for (const auto& hash : old.passwords)
-      if (!now.has_password(hash.salt))
+      if (is_usable(hash) && !now.has_password(hash.salt))
         to.retired.push_back({retired_kind::password, old.name, hash});
     for (const auto& key : old.access_keys)
       if (const auto* kept = now.find_key(key.id);
           kept == nullptr || kept->secret != key.secret)
         to.retired.push_back(
           {retired_kind::access_key, old.name, {}, fingerprint_of(key)});
-    if (is_command && old.by_certificate && !now.by_certificate)
-      to.retired.push_back({retired_kind::certificate_login, old.name});
+    if (old.by_certificate && !now.by_certificate
+        && (is_command || found == nullptr))
+      to.retired.push_back({retired_kind::certificate_login,
+                            old.name,
+                            {},
+                            is_command ? "" : ended_by_description});
   }
   forget_if(to, [&to](const retired_secret& x) {
-    const auto* owner = to.find(x.user);
-    return x.what == retired_kind::certificate_login && owner != nullptr
-           && owner->by_certificate;
+    return is_allowed_again(to, x);
   });
   forget_oldest(to);
+}
+
+bool has_lost_certificate_login(const access_policy& x, std::string_view user) {
+  return remembers(x, {retired_kind::certificate_login, std::string{user}});
+}
+
+std::vector<retired_secret> disclosed_retired(const access_policy& x) {
+  std::vector<retired_secret> result;
+  for (auto entry : x.retired) {
+    if (!is_usable(entry.hash))
+      continue;
+    const auto* owner = x.find(entry.user);
+    auto is_ordinary = owner != nullptr && owner->role != cluster_role::admin;
+    entry.hash.key.erase(
+      std::min(entry.hash.key.size(), is_ordinary ? disclosed_hash_bytes : 0));
+    result.push_back(std::move(entry));
+  }
+  return result;
+}
+
+bool remembers(const access_policy& x, const retired_secret& entry) {
+  return std::any_of(x.retired.begin(), x.retired.end(), [&](const auto& y) {
+    return is_same_secret(y, entry);
+  });
+}
+
+std::string add_retired(access_policy& x,
+                        const std::vector<retired_secret>& entries) {
+  for (const auto& entry : entries) {
+    auto known
+      = std::find_if(x.retired.begin(), x.retired.end(), [&](const auto& y) {
+          return is_same_secret(y, entry);
+        });
+    if (known != x.retired.end()) {
+      if (known->hash.key.size() < entry.hash.key.size())
+        known->hash = entry.hash;
+    } else if (entry.what == retired_kind::certificate) {
+      if (auto error = revoke_certificate(x, entry.user, entry.fingerprint);
+          !error.empty())
+        return error;
+    } else if (!is_allowed_again(x, entry)) {
+      x.retired.push_back(entry);
+    }
+  }
+  forget_oldest(x);
+  return {};
 }
 
 std::string revoke_certificate(access_policy& x, const std::string& user,
@@ -119,6 +196,25 @@ bool is_revoked(const access_policy& x, std::string_view user,
   });
 }
 
+bool is_revoked(const access_policy& x, const transport_identity& peer) {
+  return peer.what == transport_identity::kind::client_certificate
+         && is_revoked(x, peer.name, peer.serial);
+}
+
+bool revokes_more(const access_policy& from, const access_policy& to) {
+  auto is_certificate = [](const retired_secret& x) {
+    return x.what == retired_kind::certificate;
+  };
+  // New entries come last.
+  auto newest
+    = std::find_if(to.retired.rbegin(), to.retired.rend(), is_certificate);
+  auto count = [&](const access_policy& x) {
+    return std::count_if(x.retired.begin(), x.retired.end(), is_certificate);
+  };
+  return newest != to.retired.rend()
+         && (count(to) > count(from) || !remembers(from, *newest));
+}
+
 bool is_retired(const access_policy& x, const access_key& key) {
   auto wanted = fingerprint_of(key);
   return std::any_of(x.retired.begin(), x.retired.end(), [&](const auto& y) {
@@ -142,7 +238,8 @@ std::vector<retired_secret> retired_passwords_for(const access_policy& x,
   auto wanted = result.size() + (x.find(user) == nullptr ? 8 : 0);
   for (auto i = x.retired.rbegin();
        i != x.retired.rend() && result.size() < wanted; ++i)
-    if (i->what == retired_kind::password && i->user != user)
+    if (i->what == retired_kind::password && i->user != user
+        && !i->hash.key.empty())
       result.push_back(*i);
   return result;
 }
@@ -153,16 +250,14 @@ std::string user_with_doubtful_secret(const access_policy& from,
   for (const auto& x : to.users) {
     const auto* found = from.find(x.name);
     const auto& old = found != nullptr ? *found : absent;
-    auto has_lost = [&](retired_kind what) {
-      return !retired_of(from, x.name, what).empty();
-    };
     for (const auto& hash : x.passwords)
-      if (!old.has_password(hash.salt) && has_lost(retired_kind::password))
+      if (!old.has_password(hash.salt)
+          && !retired_of(from, x.name, retired_kind::password).empty())
         return x.name;
     for (const auto& key : x.access_keys)
       if (old.find_key(key.id) == nullptr && is_retired(from, key))
         return x.name;
-    if (x.by_certificate && has_lost(retired_kind::certificate_login))
+    if (x.by_certificate && has_lost_certificate_login(from, x.name))
       return x.name;
   }
   return {};

@@ -7,6 +7,8 @@
 
 namespace covey::core {
 
+struct transport_identity;
+
 /// Beyond these limits, the oldest secrets are forgotten. Each retired password
 /// costs `covey apply` one slow hash when its user gets a new password.
 inline constexpr size_t max_retired_per_user = 32;
@@ -14,15 +16,39 @@ inline constexpr size_t max_retired_secrets = 1024;
 /// Revoked certificates are never forgotten, so further ones are refused.
 inline constexpr size_t max_revoked_certificates = 1024;
 
+/// How much of a retired password's hash a user who takes backups may see. That
+/// recognizes the password, but also matches one in 65,536 of all others.
+inline constexpr size_t disclosed_hash_bytes = 2;
+
+/// For a user who is restored without secrets, because every user needs some
+/// credentials. No known password has this hash.
+password_hash unusable_password();
+bool is_usable(const password_hash& x);
+bool has_usable_password(const user& x);
+
 /// Capital hexadecimal digits without leading zeros. Accepts the spellings of
 /// OpenSSL, with or without colons. Nothing if `text` is no serial number.
 std::optional<std::string> canonical_serial(std::string_view text);
 
 /// Adds to `to.retired` the credentials that only `from` has. A description
-/// states whether certificates identify a user, so that is only remembered if
-/// `is_command` is set.
+/// states whether certificates identify a user, so without `is_command` that is
+/// only remembered of a removed user, and a description may undo it.
 void retire_secrets(const access_policy& from, access_policy& to,
                     bool is_command);
+
+/// Whether a command has ended the user's logins by certificate.
+bool has_lost_certificate_login(const access_policy& x, std::string_view user);
+
+/// `x.retired` for a user without the role admin, who must not be able to test
+/// guesses of a password. The hashes are cut to `disclosed_hash_bytes`, and to
+/// nothing for an administrator or a removed user, who may have been one.
+std::vector<retired_secret> disclosed_retired(const access_policy& x);
+/// Whether `x` has the entry, perhaps with less of its hash.
+bool remembers(const access_policy& x, const retired_secret& entry);
+/// Adds the entries that `x` lacks, and completes hashes that were cut. Returns
+/// why a certificate cannot be revoked, or nothing.
+std::string add_retired(access_policy& x,
+                        const std::vector<retired_secret>& entries);
 
 /// Returns why the certificate cannot be revoked, or nothing.
 std::string revoke_certificate(access_policy& x, const std::string& user,
@@ -31,6 +57,10 @@ void clear_revoked_certificates(access_policy& x, const std::string& user);
 
 bool is_revoked(const access_policy& x, std::string_view user,
                 std::string_view serial);
+/// Only a client's certificate can be revoked.
+bool is_revoked(const access_policy& x, const transport_identity& peer);
+/// Whether a certificate may be revoked in `to` and not in `from`.
+bool revokes_more(const access_policy& from, const access_policy& to);
 bool is_retired(const access_policy& x, const access_key& key);
 /// The user's entries of one kind, oldest first.
 std::vector<retired_secret> retired_of(const access_policy& x,

@@ -128,7 +128,7 @@ class BackupSafetyTest(ProcessTest):
         asked = self.covey("restore", self.backups, "--as", "default")
         self.done(asked)
         self.assertIn("no longer linearizable", asked.err)
-        for options in [], ["--continue"]:
+        for options in [], ["--missing-keys"]:
             self.refused(self.covey("restore", self.backups, *options), 5, "policy", "not empty")
         self.assertEqual(policy(), "siblings")
         self.done(self.covey("delete", "balance"))

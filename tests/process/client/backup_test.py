@@ -108,8 +108,10 @@ class BackupTest(ProcessTest):
         self.done(self.cluster.covey("set", "busy", "new"))
         refused = self.cluster.covey("restore", self.backups)
         self.refused(refused, 5, "default is not empty", "--as", "--continue")
+        refused = self.cluster.covey("restore", self.backups, "--continue")
+        self.refused(refused, 5, "no restore into it was interrupted", "--missing-keys")
         # What is newer stays.
-        self.done(self.cluster.covey("restore", self.backups, "--continue"))
+        self.done(self.cluster.covey("restore", self.backups, "--missing-keys"))
         self.assertEqual(self.done(self.cluster.covey("get", "busy")), b"new")
 
     def test_what_was_deleted_since_comes_back(self) -> None:
@@ -132,7 +134,7 @@ class BackupTest(ProcessTest):
         self.assertEqual(restore(), before)
         # What somebody deletes after a restore stays so, and is not counted as restored.
         self.done(self.cluster.covey(*ours, "delete", "k7"))
-        again = self.cluster.covey(*ours, "restore", self.backups, "--continue", "--json")
+        again = self.cluster.covey(*ours, "restore", self.backups, "--missing-keys", "--json")
         told = json.loads(self.done(again))
         self.assertEqual((told["restored"], told["deleted"]), (500, 1))
         self.assertEqual(
@@ -163,7 +165,8 @@ class BackupTest(ProcessTest):
         self.assertTrue(any(self.backups.glob("*.restoring")))
         self.done(self.cluster.covey(*ours, "backup", self.backups))
         go_on = [*ours, "restore", self.backups, "--continue"]
-        self.refused(self.cluster.covey(*go_on), 2, f"--at {whole['id']}")
+        for options in [], ["--at", max(x.name for x in self.backups.glob("2*"))]:
+            self.refused(self.cluster.covey(*go_on, *options), 2, f"--at {whole['id']}")
         self.done(self.cluster.covey(*go_on, "--at", whole["id"]))
         self.assertEqual(self.done(self.cluster.covey(*ours, "count")), b"%d\n" % KEYS)
 

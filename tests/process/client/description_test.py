@@ -136,16 +136,17 @@ class DescriptionTest(PresetCase):
         denied = old.covey(*as_shop, "backup", backups, "--secrets-key-file", key)
         self.assertEqual(denied.code, REJECTED)
         self.assertIn("lacks the role admin", denied.err)
-        self.assertIn("users are left out", old.covey(*as_shop, "backup", old.home / "few").err)
+        self.assertIn("keys are left out", old.covey(*as_shop, "backup", old.home / "few").err)
         self.done(old.covey("backup", backups, "--secrets-key-file", key))
         secret = (old.home / "shop.key").read_text().split("=")[-1].strip()
         self.assertNotIn(secret, next(backups.glob("*/manifest.json")).read_text())
         self.done(old.covey("user", "remove", "shop.eu"))
         self.done(old.covey("keyspace", "alter", "shop", "--max-mb", 0))
-        self.done(old.covey("restore", backups, "--continue"))
+        self.done(old.covey("restore", backups, "--missing-keys"))
         self.assertNotIn("max-mb = 500", self.describe())
         again = "--continue", "--with-description"
-        self.assertIn("not added: shop.eu", old.covey("restore", backups, *again).err)
+        self.done(old.covey("restore", backups, *again, "--secrets-key-file", key))
+        self.assertNotIn("shop.eu", self.describe())
         old.terminate_all()
 
         new = self.start_preset(is_secure=True)
@@ -160,7 +161,6 @@ class DescriptionTest(PresetCase):
         new = self.start_preset(is_secure=True)
         self.done(new.covey("restore", backups, "--data-only"))
         self.assertNotIn("max-mb = 500", self.describe())
-        self.assertIn("has no users", new.covey("restore", old.home / "few", *again).err)
         restored = new.covey("restore", backups, *again)
         self.done(restored)
         self.assertIn("had no --secrets-key-file: shop.eu", restored.err)
@@ -168,7 +168,7 @@ class DescriptionTest(PresetCase):
         self.assertIn("WRONGPASS", self.log_in(password))
         self.done(new.apply(ADMIN + SHOP))
         self.assertEqual(self.log_in((new.home / "shop.password").read_text().strip()), "+OK")
-        with_key = "restore", backups, "--continue", "--secrets-key-file", key
+        with_key = "restore", backups, "--missing-keys", "--secrets-key-file", key
         self.assertIn("differ from the backup's: shop.eu", new.covey(*with_key).err)
         self.done(new.covey(*with_key, "--with-description"))
         self.assertEqual((self.describe(), self.log_in(password)), (described, "+OK"))

@@ -172,13 +172,13 @@ class PlansTest(PresetCase):
         audit = cluster["n1"].knobs["log.audit-file"] = cluster.home / "audit.log"
         cluster.terminate_all()
         cluster.start()
-        self.assertEqual((status(leaked), status(certs)), (REJECTED, 0))
-        wait_until(lambda: "is revoked" in audit.read_text(), WAIT_SECONDS, "an audit line")
+        self.assertEqual((status(leaked), status(certs)), (UNAVAILABLE, 0))
+        wait_until(lambda: "certificate revoked" in audit.read_text(), WAIT_SECONDS, "its line")
         described = self.describe()
         self.done(cluster.covey("user", "alter", "app", "--clear-revoked-certificates"))
         self.assertEqual(status(leaked), 0)
         self.assertIn(b"is revoked", self.done(cluster.apply(described)))
-        self.assertEqual(status(leaked), REJECTED)
+        self.assertEqual(status(leaked), UNAVAILABLE)
         self.done(cluster.covey("user", "remove", "app"))
         self.assert_refused(text, "has ended the logins of user app")
 

@@ -104,7 +104,7 @@ class UsersTest(ProcessTest):
         self.refused(self.covey_with(shop, "may-stop", "n2"), REJECTED, "lacks the role")
         reader = "reader", "--password-stdin", "--grant", "lww=read"
         self.done(self.user("add", *reader, password="r"))
-        restore = "restore", cluster.home / "own", "--continue"
+        restore = "restore", cluster.home / "own", "--missing-keys"
         self.done(self.covey_with(shop, "--keyspace", "lww", "delete", "k"))
         denied = self.covey_with(self.password_options("reader", "r"), *restore)
         self.assertEqual(denied.code, REJECTED, denied)

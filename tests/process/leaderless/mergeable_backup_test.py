@@ -17,7 +17,7 @@ KEYSPACES = {
     "copy": MERGEABLE,
     "strict": {"policy": "linearizable", "replication": 1},
     "lww": {"policy": "lww", "replication": 2},
-    "plain": {"replication": 2},
+    "plain": {"policy": "siblings", "replication": 2},
 }
 # The stored bytes of the set {"x"} (docs/internals/format/collections.md).
 PACKED = b"\x00\xc0\x7e\x59\xfe\x1d\x02\x01\x01x"
@@ -111,7 +111,7 @@ class MergeableBackupTest(ProcessTest):
         self.done(self.covey("default", "verify", self.backups))
         other = self.start_cluster(1, {"unrelated": {}})
         restore = "restore", self.backups, "--replication", 1
-        for options in [], ["--continue"], ["--continue"]:
+        for options in [], ["--missing-keys"], ["--missing-keys"]:
             self.done(other.covey(*restore, *options))
             exported = self.done(other.covey("export"))
             self.assertEqual(exported, self.done(self.covey("default", "export")))
@@ -122,14 +122,14 @@ class MergeableBackupTest(ProcessTest):
         self.backup("default")
         self.assertIn(b" 0 changed", self.done(self.covey("default", "backup", self.backups)))
 
-    def test_continuing_a_restore_neither_counts_twice_nor_undoes_writes(self):
+    def test_adding_missing_keys_neither_counts_twice_nor_undoes_writes(self):
         client = self.fill("default")
         self.backup("default")
         client.incr("counter")
         client.delete("map")
         expected = self.contents("default")
         for _ in range(2):
-            self.assertEqual(self.restore("default", "default", "--continue")["deleted"], 1)
+            self.assertEqual(self.restore("default", "default", "--missing-keys")["deleted"], 1)
             self.assertEqual(self.contents("default"), expected)
 
     def test_a_restore_brings_back_flushed_emptied_and_deleted_keys(self):
@@ -143,7 +143,7 @@ class MergeableBackupTest(ProcessTest):
             with self.subTest(name):
                 clear()
                 self.restore("default", "default")
-                self.restore("default", "default", "--continue")
+                self.restore("default", "default", "--missing-keys")
                 self.assert_filled("default")
                 self.assertEqual(client.incr("counter"), 8)
                 self.assertEqual(self.connect("default", "n2").hincrby("map", "n"), 16)
@@ -174,7 +174,7 @@ class MergeableBackupTest(ProcessTest):
                 self.fill(source)
                 self.done(self.covey(source, "backup", self.backups / source))
                 self.connect("copy").flushdb()
-                for options in [], ["--continue"]:
+                for options in [], ["--missing-keys"]:
                     command = "restore", self.backups / source, "--as", "copy", *options
                     self.done(self.covey(source, *command))
                     self.assert_filled("copy")

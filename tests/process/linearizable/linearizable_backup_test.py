@@ -20,7 +20,7 @@ LINEARIZABLE = {"policy": "linearizable"}
 KEYSPACES: dict[str, dict[str, Any]] = {
     "default": LINEARIZABLE,
     "copy": LINEARIZABLE,
-    "plain": {},
+    "plain": {"policy": "siblings"},
     "lww": {"policy": "lww"},
 }
 WAIT_SECONDS = 60
@@ -139,8 +139,8 @@ class SingleNodeTest(BackupCase):
         self.assertEqual(copy.scard("huge"), HUGE)
         copy.srem("huge", 7)
         repeated = self.restore("default", "copy", "--continue")
-        self.done(repeated)
-        self.assertIn("brings back the keys that were deleted", repeated.err)
+        self.refused(repeated, 5, "no restore into it was interrupted")
+        self.done(self.restore("default", "copy", "--missing-keys"))
         self.assertFalse(copy.sismember("huge", 7))
         self.done(self.cluster.covey("keyspace", "convert", "copy", "split", "--partitions", 2))
         node = self.cluster["n1"]

@@ -174,7 +174,7 @@ class ConsoleTest(ProcessTest):
         self.assertIn("has not recorded it", self.back_up("tenant", "without-right"))
         self.assertEqual(self.back_up("archivist", "part", "--keyspace", "shop"), "")
         self.assertEqual(self.last_backup("n3"), 0)
-        self.assertRegex(self.back_up("archivist", "all"), "^.*the users are left out.*$")
+        self.assertRegex(self.back_up("archivist", "all"), "^.*access keys are left out.*$")
         # The metrics may be 100 ms old, and a backup can take less than that.
         self.backup_time = wait_until(lambda: self.last_backup("n3"), WAIT_SECONDS, "the metric")
         self.wait_for("overview", ".tile", "Last backup", "ago", "2 keys")
