@@ -389,7 +389,7 @@ cache_host_state::start(const cache_host_config& config,
             + core::lease_duration_us(cache_->view().cluster->epoch());
     },
     [this](drain_atom) {
-      cache_->shared().close_port();
+      cache_->shared().set_port_closed(*node_, true);
       auto promise = self_->make_response_promise<bool>();
       auto done = [promise]() mutable {
         promise.deliver(true);

@@ -68,7 +68,11 @@ void node_cache::publish_ports(state& x) {
         stripe.lock()->update_port(port, x.ports.status_of(port));
 }
 
-void node_cache::reopen_port(const node_context& node) {
+void node_cache::set_port_closed(const node_context& node, bool is_closed) {
+  if (is_closed) {
+    ++closed_workers_;
+    return;
+  }
   own_run_ += 2;
   --closed_workers_;
   hear(own_port(node), node.wall_us());

@@ -67,12 +67,9 @@ public:
   core::port_report own_port(const node_context& node) const {
     return {core::source_of(node.self), own_run_, closed_workers_ > 0};
   }
-  /// One worker of that port closes its connections, or the node is stopping.
-  void close_port() {
-    ++closed_workers_;
-  }
-  /// Undoes one `close_port`. Call it before the worker accepts a client.
-  void reopen_port(const node_context& node);
+  /// One worker of that port is about to close its connections, or to accept
+  /// clients again. A stopping node closes the port for good.
+  void set_port_closed(const node_context& node, bool is_closed);
   /// Lets the `core::port_watch` advance. Call it several times a second.
   void watch_ports(const node_context& node);
   /// As `core::port_watch::hear`. The caller must not hold a stripe's lock.

@@ -84,8 +84,8 @@ public:
   }
 
   /// The packed `core::port_report` for a call on an item of a cache.
-  virtual uint64_t port_report() const {
-    return 0;
+  uint64_t port_report() const {
+    return port_report_;
   }
 
   /// Of a transaction in a leaderless keyspace.
@@ -102,6 +102,9 @@ public:
   request_traces& traces() {
     return traces_;
   }
+
+protected:
+  uint64_t port_report_ = 0;
 
 private:
   request_traces traces_;

@@ -34,8 +34,12 @@ basic_port_state::start(pointer actor,
       broker_->sweep();
       if (protocol_->on_tick)
         protocol_->on_tick();
-      if (protocol_->is_out_of_service)
-        set_out_of_service(protocol_->is_out_of_service());
+      if (protocol_->is_out_of_service) {
+        auto is_out = protocol_->is_out_of_service();
+        if (std::exchange(is_out_of_service_, is_out) != is_out)
+          with_.cache->set_port_closed(*with_.node, is_out);
+        broker_->refuse_clients(is_out);
+      }
       broker_->flush();
     },
     [this](port_timer_atom, uint64_t timer) {
@@ -60,15 +64,6 @@ void basic_port_state::follow_keyspace() {
     broker_->drain_sessions();
 }
 
-void basic_port_state::set_out_of_service(bool is_out) {
-  if (is_out && !is_out_of_service_)
-    with_.cache->close_port();
-  else if (!is_out && is_out_of_service_)
-    with_.cache->reopen_port(*with_.node);
-  is_out_of_service_ = is_out;
-  broker_->refuse_clients(is_out);
-}
-
 void basic_port_state::after(uint64_t delay_ms, std::function<void()> f) {
   timers_.emplace(++last_timer_, std::move(f));
   self_->delayed_send(self_, std::chrono::milliseconds{delay_ms},
@@ -91,6 +86,7 @@ void basic_port_state::ask(client_op&& op, answer_to done) {
 
 void basic_port_state::refresh() {
   cache_->refresh();
+  port_report_ = with_.cache->own_port(*with_.node).pack();
   if (const auto& epoch = view().epoch_handle(); users_.get() != &epoch->access)
     users_ = {epoch, &epoch->access};
 }

@@ -66,8 +66,6 @@ public:
 private:
   /// Closes the connections if the port has got another keyspace.
   void follow_keyspace();
-  /// Also tells the caches, because the clients lose writes meanwhile.
-  void set_out_of_service(bool is_out);
 
   void ask(client_op&& op, answer_to done) override;
   bool has_just_resumed() const override {
@@ -108,9 +106,6 @@ private:
   }
   bool visit_local_item(uint32_t keyspace, std::string_view key, bool writes,
                         const item_visitor& visit) override;
-  uint64_t port_report() const override {
-    return with_.cache->own_port(*with_.node).pack();
-  }
 
   core::time_slicer& slicer() override {
     return broker_->slicer();

@@ -24,6 +24,9 @@ constexpr uint64_t step_us = 250'000;
 
 enum class state : uint8_t { up, crashed, closed, stalled };
 
+/// Switches one rule off.
+using planted_bug = void (*)(port_status&);
+
 /// The owner of all keys, which never fails, and the ports that it serves.
 struct owner {
   struct port {
@@ -32,7 +35,7 @@ struct owner {
     uint32_t run = 1;
   };
 
-  explicit owner(size_t size) {
+  explicit owner(size_t size, planted_bug planted = nullptr) : bug(planted) {
     while (ports.size() < size)
       add("n" + std::to_string(ports.size()));
     step();
@@ -71,8 +74,12 @@ struct owner {
         port_report sent{source_of(m), ports[m].run, is == state::closed};
         watch.hear(port_report::unpack(sent.pack()), now_us, shares());
       }
-    for (auto source : watch.take_changed())
-      log.update_port(source, watch.status_of(source));
+    for (auto source : watch.take_changed()) {
+      auto status = watch.status_of(source);
+      if (bug != nullptr)
+        bug(status);
+      log.update_port(source, status);
+    }
   }
 
   void wait(uint64_t seconds) {
@@ -120,6 +127,7 @@ struct owner {
     return result;
   }
 
+  planted_bug bug;
   epoch current;
   std::vector<port> ports;
   port_watch watch;
@@ -132,12 +140,18 @@ struct owner {
 /// for a second after a failure, and may then avoid it for a minute.
 class listing_clients {
 public:
-  explicit listing_clients(uint64_t seed)
-    : random_(seed), covey_(3 + seed % 2), servers_(covey_.ports.size()) {
+  explicit listing_clients(uint64_t seed, planted_bug bug = nullptr)
+    : random_(seed), covey_(3 + seed % 2, bug), servers_(covey_.ports.size()) {
     for (auto& process : processes_)
       process.resize(servers_.size());
+    for (int i = 0; i < 4000; ++i)
+      step();
   }
 
+  uint64_t hits = 0;
+  uint64_t wrong_hits = 0;
+
+private:
   void step() {
     auto m = static_cast<member_index>(random_() % servers_.size());
     auto is = covey_.ports[m].is;
@@ -157,10 +171,6 @@ public:
       send(processes_[random_() % processes_.size()]);
   }
 
-  uint64_t hits = 0;
-  uint64_t wrong_hits = 0;
-
-private:
   struct server {
     std::map<std::string, std::string> items;
     uint64_t restarted_us = 0;
@@ -242,10 +252,26 @@ private:
 CAF_TEST(clients with a list get no stale value that memcached has lost) {
   for (uint64_t seed = 0; seed < covey::test::random_cases(200); ++seed) {
     listing_clients x{seed};
-    for (int i = 0; i < 4000; ++i)
-      x.step();
     if (x.wrong_hits > 0 || x.hits < 500)
       CAF_FAIL("seed " << seed << ": " << x.wrong_hits << " of " << x.hits);
+  }
+}
+
+CAF_TEST(the search finds a stale value if a rule is missing) {
+  std::vector<planted_bug> bugs{[](port_status& x) {
+                                  x.drops = 0;
+                                },
+                                [](port_status& x) {
+                                  x.is_hidden = false;
+                                },
+                                [](port_status& x) {
+                                  x.is_avoided = false;
+                                }};
+  for (auto bug : bugs) {
+    uint64_t seed = 0;
+    while (seed < 200 && listing_clients{seed, bug}.wrong_hits == 0)
+      ++seed;
+    CAF_CHECK_LESS(seed, 200U);
   }
 }
 
