@@ -64,8 +64,8 @@ void point_taker::load() {
     current_ms_ = 0;
   else if (found.time_ms != newest_.time_ms)
     current_ms_ = progress.current_ms(found);
-  if (scan_ms_ == 0)
-    scan_ms_ = found.time_ms - complete_ms(found);
+  if (scans_ms_[0] == 0)
+    scans_ms_.fill(found.time_ms - complete_ms(found));
   newest_ = found;
   newest_.point.number = number;
   checker_.check_chain(number);
@@ -365,7 +365,8 @@ uint64_t point_taker::scan_period_ms() const {
   return newest_.keyspaces.empty()
              || is_linearizable(newest_.keyspaces.front().settings)
            ? 0
-           : context_.scan_period_ms(how_.keyspace, scan_ms_);
+           : context_.scan_period_ms(how_.keyspace,
+                                     std::min(scans_ms_[0], scans_ms_[1]));
 }
 
 bool point_taker::is_scan_due() const {
@@ -393,8 +394,8 @@ void point_taker::take_by_scan(backup_manifest& next, bool is_forced) {
     set_time(next, context_.now_ms() + 1);
     point.began_ms = std::min(start_ms, next.time_ms);
     point.lasting_keys = copy.lasting_keys();
-    scan_ms_ = static_cast<uint64_t>(
-      ceil<milliseconds>(steady_clock::now() - start).count());
+    auto took = ceil<milliseconds>(steady_clock::now() - start);
+    scans_ms_ = {static_cast<uint64_t>(took.count()), scans_ms_[0]};
     // If `covey backup` has added a point, that one may have other keys.
     if (result.parts.empty() && !is_forced && is_redundant(next)
         && !series_.find(point.number, point_form::original))

@@ -96,8 +96,10 @@ private:
   /// This object has stored `newest_`, and has not used the snapshot after it.
   bool is_snapshot_unused_ = false;
   bool has_recalled_snapshots_ = false;
-  /// How long the last scan of a leaderless keyspace took.
-  uint64_t scan_ms_ = 0;
+  /// How long the last two scans of a leaderless keyspace took. The shorter one
+  /// counts, because a scan that has waited for a node says little about the
+  /// next.
+  std::array<uint64_t, 2> scans_ms_{};
   /// The partitions' count minus the keys that the last scan found. It is not 0
   /// for a while after a forced recovery.
   uint64_t miscounted_keys_ = 0;

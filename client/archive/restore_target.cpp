@@ -273,6 +273,7 @@ void restore_target::warn_of_settings(const backup_keyspace& ks,
             || (option.tag != 0 && find_option(here, option)
                 && here.policy() == saved.policy()))
         && option.rules.why_fixed.empty() && option.key != "serves"
+        && option.key != std::string_view{"standby"}
         && (has_leaders || option.key != std::string_view{"leaders"}))
       compare(option.key, find_option(here, option).value_or(option.initial),
               *then);

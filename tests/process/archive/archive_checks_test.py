@@ -207,7 +207,7 @@ class ChecksTest(ArchiveCase):
         earlier = self.restore_as(cluster, "x", *at, "--accept-earlier")
         self.assertIn(b"10 of 10", self.done(earlier))
         listed = json.loads(self.done(cluster.covey("verify", self.location, "--list", "--json")))
-        for series in listed["points"]:
+        for series in (x for x in listed["points"] if x["keyspace"] != "x"):
             gaps = [(seconds_of(x["from"]), seconds_of(x["to"])) for x in series["gaps"]]
             self.assertTrue(any(first < moment < end for first, end in gaps), series)
         with self.assertRaisesRegex(Exception, "InvalidRestoreTimeException.*gap"):

@@ -128,7 +128,7 @@ class RollbackTest(VersionCase):
         return archiver
 
     def archived_time(self) -> str:
-        """Waits until the archive has all linearizable writes, and returns a time that has them."""
+        """Waits until the archive has all writes, and returns a time that has them."""
         now = time.time()
         wait_until(
             lambda: self.status()["statistics"]["backup.newest_point_s"] > now,
@@ -261,6 +261,49 @@ class RollbackTest(VersionCase):
         for i, (at, queue) in enumerate(moments):
             self.covey(BIN, "restore", self.archive, "--at", at, "--as", f"copy{i}")
             self.assertEqual(self.queue_in(primary, f"copy{i}"), queue)
+
+    def test_a_leaderless_standby_is_exact_with_programs_of_either_release(self) -> None:
+        keyspaces = {"default": {"policy": "siblings"}}
+        self.found(self.old, keyspaces=keyspaces)
+        standby = self.cluster
+        self.found(self.old, keyspaces=keyspaces)
+        steps = iter(range(1, 10))
+        self.covey(self.old, "set", "k0", "v")
+
+        def follow(writer: pathlib.Path, reader: pathlib.Path, refusal: str = "") -> None:
+            step = next(steps)
+            self.covey(self.old, "delete", f"k{step - 1}")
+            for key in f"k{step}", "changed":
+                self.covey(self.old, "set", key, step)
+            archiver = self.start_archiver(writer)
+            wanted = wait_until(archiver.points, WAIT_SECONDS, "a point")[-1]["point"]
+            archiver.stop()
+            arguments = "restore", self.archive, "--follow"
+            follower = Service(standby, *arguments, program=str(reader / "covey"))
+            self.addCleanup(follower.close)
+            wait_until(
+                lambda: refusal in follower.log()
+                if refusal
+                else any(x["point"] >= wanted for x in follower.points()),
+                WAIT_SECONDS,
+                f"the follower has met point {wanted}",
+            )
+            follower.stop()
+
+        follow(self.old, self.old)
+        follow(BIN, BIN, "once all its nodes are upgraded")
+        self.replace_single(standby, BIN)
+        follow(BIN, BIN)
+        self.replace_single(standby, self.old)
+        follow(BIN, self.old)
+        self.replace_single(standby, BIN)
+        follow(self.old, BIN)
+        follow(BIN, BIN)
+        self.done(standby.covey("restore", self.archive, "--promote"))
+        wanted = self.exported(self.old, "default")
+        self.assertEqual(self.restored_by_old("default", "copy", self.archive), wanted)
+        self.cluster = standby
+        self.assertEqual(self.exported(BIN, "default"), wanted)
 
     def replace_single(self, cluster: Any, programs: pathlib.Path) -> None:
         cluster.terminate_all()
