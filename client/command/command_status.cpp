@@ -1,11 +1,11 @@
 // covey status and ring: tables for people, JSON for programs.
 
+#include "covey/client/backup/possible_loss.hpp"
 #include "covey/client/command/change_obstacles.hpp"
 #include "covey/client/command/change_progress.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/partition_survey.hpp"
-#include "covey/client/command/possible_loss.hpp"
 #include "covey/client/command/worker_summary.hpp"
 #include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/json_lines.hpp"

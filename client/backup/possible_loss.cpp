@@ -1,4 +1,4 @@
-#include "covey/client/command/possible_loss.hpp"
+#include "covey/client/backup/possible_loss.hpp"
 
 #include "covey/client/backup/backup_time.hpp"
 #include "covey/client/common/keyspace_status.hpp"
