@@ -139,7 +139,7 @@ void port_connections::receive(handle x, std::string_view bytes) {
   auto session = i->second.session;
   i->second.heard_ms = now_ms();
   session->feed(bytes);
-  set_halted(i->second, session->is_full());
+  i->second.set_halted(session->is_full());
 }
 
 void port_connections::transferred(const caf::io::data_transferred_msg& x) {
@@ -222,7 +222,7 @@ void port_connections::send(handle x, connection& to) {
   auto& buffer = to.stream->wr_buf();
   while (!to.congested && !to.session->output().empty()) {
     // A halted connection cannot start a write.
-    set_halted(to, false);
+    to.set_halted(false);
     auto text = to.session->output().substr(0, max_write_bytes);
     buffer.insert(buffer.end(), text.begin(), text.end());
     to.stream->flush();
@@ -236,7 +236,7 @@ void port_connections::send(handle x, connection& to) {
     std::vector<char>{}.swap(buffer);
   if (to.session->ends() && !is_draining_)
     return disconnect(x);
-  set_halted(to, to.session->is_full());
+  to.set_halted(to.session->is_full());
   send_messages(x, to);
 }
 
@@ -255,13 +255,13 @@ void port_connections::send_messages(handle x, connection& to) {
   });
 }
 
-void port_connections::set_halted(connection& c, bool halted) {
-  if (std::exchange(c.halted, halted) == halted)
+void port_connections::connection::set_halted(bool is_on) {
+  if (std::exchange(halted, is_on) == is_on)
     return;
   if (halted)
-    c.stream->halt();
+    stream->halt();
   else
-    c.stream->trigger();
+    stream->trigger();
 }
 
 void port_connections::evict() {

@@ -96,6 +96,8 @@ private:
     bool congested = false;
     /// Its messages wait in `fan_out_`.
     bool awaits_fan_out = false;
+
+    void set_halted(bool is_on);
   };
 
   struct handle_hash {
@@ -110,7 +112,6 @@ private:
   // These two may close the connection.
   void send(handle x, connection& to);
   void send_messages(handle x, connection& to);
-  static void set_halted(connection& c, bool halted);
   /// While the memory budget is exhausted, discards the buffers of clients that
   /// have left, and then disconnects the clients with the largest buffers.
   void evict();
