@@ -25,8 +25,6 @@ backup_manifest manifest_of_cluster(const common_arguments& opts,
 
 void add_description(const backup_arguments& opts, client& kv,
                      const wire::StatusReply& status, backup_manifest& out) {
-  if (opts.keyspace_given)
-    return;
   if (auto error
       = save_description(opts, kv, status, opts.secrets_key, out.description);
       error.code != errc::none)

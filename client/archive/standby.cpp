@@ -52,6 +52,9 @@ private:
   /// whether there are any.
   bool forget_lost_keyspaces();
   bool is_superseded() const;
+  /// Whoever may end the standby could read its data, so it gets the primary's
+  /// access control from the start.
+  void follow_users();
   /// Takes over the archive's keyspaces, or returns an exit code.
   int claim_keyspaces();
   void drop_removed_keyspaces();
@@ -72,6 +75,9 @@ private:
   backup_location location_;
   /// Only with the keyspaces to follow.
   backup_manifest description_;
+  /// The number of the description whose users the standby has, and the ID of
+  /// the standby, which is another one after the loss of its disks.
+  std::optional<std::pair<uint64_t, uint64_t>> followed_users_;
   wire::StatusReply status_;
   standby_poll poll_;
   problem_list problems_{"restore"};
@@ -159,6 +165,15 @@ bool standby::is_superseded() const {
                                     && description_.find(here.name())
                                          != nullptr;
                      });
+}
+
+void standby::follow_users() {
+  std::pair wanted{description_.point.number, status_.cluster_id()};
+  if (opts_.choice.is_data_only || opts_.keyspace_given
+      || followed_users_ == wanted)
+    return;
+  protect_standby(opts_, kv_, description_.description, opts_.secrets_key);
+  followed_users_ = wanted;
 }
 
 void standby::for_all_keyspaces(
@@ -329,6 +344,7 @@ int standby::follow() {
   check_source();
   if (auto code = claim_keyspaces(); code != exits::done)
     return code;
+  follow_users();
   if (description_.description.secrets.empty() && description_.only.empty())
     print_warning("restore", "the archive has no passwords or access keys for "
                              "a promotion; if applications "
@@ -358,6 +374,9 @@ int standby::follow() {
         stderr);
       break;
     }
+    problems_.attempt("the users", [this] {
+      follow_users();
+    });
     apply_points();
     if (problems_.first().empty())
       healthy_ms = wall_clock_ms();
@@ -398,6 +417,8 @@ int standby::promote() {
       = uses_description ? settings.open(description_.description) : "";
       !error.empty())
     throw tool_error{error, tool_error::kind::usage};
+  if (!uses_description && !opts_.choice.is_data_only)
+    check_protection(opts_, kv_, description_);
   // An earlier promotion has lacked only the users.
   if (!is_standby)
     return uses_description ? settings.finish(false, true) : exits::done;
@@ -409,8 +430,8 @@ int standby::promote() {
   if (was_interrupted())
     throw tool_error{"interrupted; the cluster is still a standby"};
   check_last_backup();
-  // The ports get their keyspaces before any client is admitted. The users come
-  // last, because they may take this command's rights away.
+  // The users and ports are restored before any client is admitted. The user of
+  // this command comes last, because it may lose its rights.
   if (auto code = uses_description ? settings.finish(true, false) : exits::done;
       code != exits::done)
     return code;

@@ -66,6 +66,8 @@ int run_table_restore(const restore_arguments& opts, client& kv) {
   const auto& newest = from.chain.back();
   auto time_ms = from.time_ms;
   auto status = checked_reply(kv.describe(opts.request));
+  if (!opts.choice.is_data_only)
+    check_protection(opts, kv, newest);
   auto for_keyspace = opts;
   for_keyspace.as.clear();
   const auto* here = find_keyspace(status, from.keyspace);
