@@ -339,7 +339,8 @@ int standby::follow() {
   if (is_superseded())
     throw tool_error{
       "the cluster is being promoted; if that was "
-      "interrupted, repeat --promote, or set --standby 1 to follow anew",
+      "interrupted, repeat --promote, or set --standby 1 --delete-data to "
+      "follow anew",
       tool_error::kind::usage};
   check_source();
   if (auto code = claim_keyspaces(); code != exits::done)

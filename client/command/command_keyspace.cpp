@@ -27,14 +27,11 @@ int list_keyspaces(const options& opts, client& kv) {
 }
 
 /// Emptying and removal always need the confirmation, which the parser checks.
-failure guard_keyspace_change(const options& opts, client& kv) {
+failure guard_data(const options& opts, client& kv) {
   const auto& x = opts.change;
-  if (opts.deletes_data || x.empty() || x.has_split() || x.has_merge())
-    return {};
-  auto plan_change = [&x](cluster_plan& plan) {
-    return plan.change_keyspace(x);
-  };
-  return guard_change(plan_change, x.dry_run(), opts, kv);
+  return opts.deletes_data || x.empty() || x.has_split() || x.has_merge()
+           ? failure{}
+           : guard_keyspace_change(x, opts, kv);
 }
 
 } // namespace
@@ -51,7 +48,7 @@ int run_keyspace(const options& opts, client& kv) {
   // A new keyspace gives up nothing, unless it takes over a port.
   auto may_give_up = (opts.change.alter() || !opts.change.serves().empty())
                      && !opts.change.cancel();
-  if (auto error = may_give_up ? guard_keyspace_change(opts, kv) : failure{};
+  if (auto error = may_give_up ? guard_data(opts, kv) : failure{};
       error.code != errc::none)
     return report("keyspace", error);
   auto r = may_give_up ? send_after_warnings("keyspace", opts.change, send)

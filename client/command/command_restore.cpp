@@ -378,6 +378,8 @@ int restore_run::run() {
   for (auto& [ks, step] : steps_)
     if (is_in_use_ && step == keyspace_step::begin)
       step = keyspace_step::skip;
+  if (is_in_use_ || opts_.adds_missing_keys)
+    settings.guard_data();
   // Nothing has been written so far.
   if (uses_description_)
     settings.protect();

@@ -2,6 +2,7 @@
 
 #include "covey/client/common/polling.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
@@ -102,20 +103,61 @@ bool concerns_data(const core::data_risk& risk, const core::keyspace& ks,
   }
 }
 
+std::vector<std::string> real_risks(const std::vector<core::data_risk>& risks,
+                                    const core::epoch& next,
+                                    const common_arguments& opts, client& kv) {
+  std::vector<std::string> result;
+  for (const auto& x : risks) {
+    if (std::find(result.begin(), result.end(), x.text) != result.end())
+      continue;
+    const auto* ks = next.find_keyspace(x.keyspace);
+    if (ks == nullptr || ks->removed || concerns_data(x, *ks, opts, kv))
+      result.push_back(x.text);
+  }
+  return result;
+}
+
+failure judge_risks(const std::vector<std::string>& lines, bool is_dry_run,
+                    const common_arguments& opts) {
+  std::string text;
+  for (const auto& line : lines)
+    text += line + "; ";
+  if (text.empty())
+    return {};
+  if (!is_dry_run)
+    return {errc::change_refused, text + "add --delete-data to allow that"};
+  print_warning(opts.command, text + "that needs --delete-data");
+  return {};
+}
+
+/// `from` is a status or a request.
+template <class Options>
+void take_options(const Options& from, core::keyspace& out) {
+  for (const auto& option : core::keyspace_options())
+    if (auto text = find_option(from, option))
+      option.store(out, *text);
+}
+
+/// The members' data centres and one keyspace.
+core::epoch partial_epoch(const wire::StatusReply& status,
+                          const std::string& keyspace) {
+  core::epoch result;
+  for (const auto& member : status.members())
+    result.members.emplace_back().data_centre = member.data_centre();
+  for (const auto& x : status.keyspaces())
+    if (x.name() == keyspace) {
+      result.keyspaces.emplace_back().name = keyspace;
+      take_options(x, result.keyspaces.back());
+    }
+  return result;
+}
+
 } // namespace
 
 std::vector<std::string> endangered_data(const cluster_plan& plan,
                                          const common_arguments& opts,
                                          client& kv) {
-  std::vector<std::string> result;
-  for (const auto& x : plan.data_risks()) {
-    if (std::find(result.begin(), result.end(), x.text) != result.end())
-      continue;
-    auto ks = plan.keyspace(x.keyspace);
-    if (!ks || concerns_data(x, *ks, opts, kv))
-      result.push_back(x.text);
-  }
-  return result;
+  return real_risks(plan.data_risks(), plan.epoch(), opts, kv);
 }
 
 failure
@@ -127,15 +169,33 @@ guard_change(const std::function<std::string(cluster_plan&)>& plan_change,
   // why.
   if (!plan || !plan_change(*plan).empty())
     return error;
-  std::string text;
-  for (const auto& line : endangered_data(*plan, opts, kv))
-    text += line + "; ";
-  if (text.empty())
-    return {};
-  if (!is_dry_run)
-    return {errc::change_refused, text + "add --delete-data to allow that"};
-  print_warning(opts.command, text + "that needs --delete-data");
-  return {};
+  return judge_risks(endangered_data(*plan, opts, kv), is_dry_run, opts);
+}
+
+failure guard_keyspace_change(const wire::KeyspaceRequest& request,
+                              const common_arguments& opts, client& kv) {
+  auto trial = request;
+  trial.set_dry_run(true);
+  // Sending the request reports a refusal, and continues a repeated change.
+  if (auto reply = kv.change_keyspace(trial, opts.request); reply.code() != 0)
+    return static_cast<errc>(reply.code()) == errc::change_refused
+             ? failure{}
+             : failure{static_cast<errc>(reply.code()), reply.text()};
+  auto plan_change = [&request](cluster_plan& plan) {
+    return plan.change_keyspace(request);
+  };
+  // Only these concern other keyspaces. A plan needs the role admin.
+  if (request.has_serves() || request.together())
+    return guard_change(plan_change, request.dry_run(), opts, kv);
+  auto status = kv.describe(opts.request);
+  if (status.code() != 0)
+    return {static_cast<errc>(status.code()), status.text()};
+  auto from = partial_epoch(status, request.name());
+  auto to = from;
+  for (auto& ks : to.keyspaces)
+    take_options(request, ks);
+  return judge_risks(real_risks(core::data_risks(from, to, {}), to, opts, kv),
+                     request.dry_run(), opts);
 }
 
 } // namespace covey::client

@@ -19,4 +19,9 @@ failure
 guard_change(const std::function<std::string(cluster_plan&)>& plan_change,
              bool is_dry_run, const common_arguments& opts, client& kv);
 
+/// The same for a request that adds or alters a keyspace. Unless it concerns
+/// other keyspaces, the right admin on its own keyspace is enough.
+failure guard_keyspace_change(const wire::KeyspaceRequest& request,
+                              const common_arguments& opts, client& kv);
+
 } // namespace covey::client

@@ -2,6 +2,7 @@
 
 #include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
+#include "covey/client/description/data_guard.hpp"
 #include "covey/client/description/member_tls.hpp"
 #include "covey/core/base/base64.hpp"
 #include "covey/core/cluster/access/restored_users.hpp"
@@ -292,6 +293,27 @@ void description_restore::plan_keyspace(const std::string& name,
       add(option.key);
 }
 
+bool description_restore::plan_keyspaces(cluster_plan& plan) const {
+  auto is_complete = true;
+  for (const auto& name : keyspaces_in_order(wanted_, plan.epoch())) {
+    auto trial = plan;
+    plan_keyspace(name, trial);
+    auto risks = guards_data_ ? endangered_data(trial, opts_, kv_)
+                              : std::vector<std::string>{};
+    if (risks.empty()) {
+      plan = std::move(trial);
+      continue;
+    }
+    is_complete = false;
+    std::fprintf(stderr,
+                 "covey: restore: the settings of keyspace %s are not "
+                 "restored, because %s; use 'covey keyspace alter' with "
+                 "--delete-data to allow that.\n",
+                 name.c_str(), risks.front().c_str());
+  }
+  return is_complete;
+}
+
 void description_restore::protect() {
   if (std::exchange(is_protected_, true))
     return;
@@ -421,10 +443,9 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
   protect();
   failure error;
   auto plan = cluster_plan::begin(opts_, kv_, error);
+  auto is_complete = true;
   if (plan) {
-    for (const auto& name : keyspaces_in_order(wanted_, plan->epoch()))
-      if (with_keyspaces)
-        plan_keyspace(name, *plan);
+    is_complete = !with_keyspaces || plan_keyspaces(*plan);
     if (with_users && restored_)
       plan_own_user(*plan);
     if (with_users && restored_ && !rules_.is_source)
@@ -436,7 +457,7 @@ int description_restore::finish(bool with_keyspaces, bool with_users) {
       print_warning("restore", line);
   }
   if (error.code == errc::none)
-    return exits::done;
+    return is_complete ? exits::done : exits::rejected;
   print_warning("restore",
                 "the data is restored, but not all quotas, ports and users: "
                   + to_string(error.code) + ": " + error.text

@@ -56,6 +56,11 @@ public:
   /// data. The user of this command is an administrator until `finish`. Throws
   /// `tool_error` if the cluster would be more open than the saved one.
   void protect();
+  /// For a cluster that has keys which this restore has not written: `finish`
+  /// then leaves out the settings that would delete or hide any.
+  void guard_data() {
+    guards_data_ = true;
+  }
   /// An existing keyspace with the settings that `finish` will give it.
   wire::KeyspaceStatus preview(wire::KeyspaceStatus ks) const;
   /// Call it after the data, which quotas and default TTLs would affect.
@@ -64,6 +69,8 @@ public:
 
 private:
   void plan_keyspace(const std::string& name, cluster_plan& plan) const;
+  /// Returns false if the guard has held back some settings.
+  bool plan_keyspaces(cluster_plan& plan) const;
   /// Returns an error, or nothing.
   std::string read_users(const saved_description& saved);
   void plan_own_user(cluster_plan& plan) const;
@@ -78,6 +85,7 @@ private:
   core::access_policy users_;
   bool has_sealed_secrets_ = false;
   bool is_protected_ = false;
+  bool guards_data_ = false;
   /// The users that `finish` leaves, once `protect` has restored them.
   std::optional<core::access_policy> restored_;
 };

@@ -60,7 +60,7 @@ void add_keyspace_risks(const epoch& x, const keyspace& from,
     add(from.evicts() ? risk_condition::has_keys
                       : risk_condition::is_near_quota,
         " evicts keys to stay within " + quota + ", which deletes data");
-  if (from.standby == 0 && to.standby != 0)
+  if (to.standby != from.standby && (from.standby == 0 || to.standby == 1))
     add(risk_condition::has_keys, " becomes a standby, which refuses clients "
                                   "and lets a restore replace its data");
   if (lowers_limit(from.default_ttl_s, to.default_ttl_s))
@@ -154,12 +154,14 @@ std::string why_edit_endangers_data(const epoch& used, const epoch& edited) {
       return "keyspace " + old.name
              + " is missing, which would hide its keys; restore its section, "
                "and use 'covey keyspace remove'";
+    // The store refuses these, and another replication.
+    if (next->is_cache() || next->is_linearizable() != old.is_linearizable())
+      continue;
     if (next->policy != old.policy || next->hash_tags != old.hash_tags)
       return "keyspace " + old.name
              + " has another policy or hash-tags setting, which would hide or "
                "drop stored values; restore the old settings, and copy the "
                "keys into a new keyspace";
-    // The store refuses another replication.
     auto altered = *next;
     altered.replication = old.replication;
     std::vector<data_risk> risks;
