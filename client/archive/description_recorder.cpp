@@ -76,8 +76,10 @@ void description_recorder::record(
   add_description(opts_, context_.kv, status, next);
   point.is_manual = !opts_.follows;
   // A last backup without the key must not cost the standby all its logins.
-  if (point.is_manual && opts_.secrets_key.empty())
+  if (point.is_manual && opts_.secrets_key.empty()) {
     next.description.secrets = newest_.description.secrets;
+    next.description.retired_secrets = newest_.description.retired_secrets;
+  }
   point.cluster_id = status.cluster_id();
   point.interval_s = opts_.interval_s;
   point.keep_s = opts_.keep_s != 0 ? opts_.keep_s

@@ -23,18 +23,26 @@ bool has_removed(const access_policy& x, const std::string& name) {
 }
 
 /// Only the salt identifies a password, so one that was set in this cluster may
-/// be any of the retired ones.
+/// be any of the retired ones. It may also be a good one, so its entry in
+/// `retired` matches no password.
 void drop_doubtful_secrets(user& x, const user& saved,
-                           const access_policy& news) {
+                           const access_policy& news,
+                           std::vector<retired_secret>& retired) {
   auto lost = retired_of(news, x.name, retired_secret::kind::password);
   auto has_same_history
     = std::any_of(lost.begin(), lost.end(), [&x](const auto& entry) {
         return x.has_password(entry.hash.salt);
       });
   drop_entries(x.passwords, [&](const password_hash& hash) {
-    return has_same_history
-             ? remembers(news, {retired_secret::kind::password, x.name, hash})
-             : !lost.empty() && !saved.has_password(hash.salt);
+    retired_secret entry{retired_secret::kind::password, x.name, hash};
+    if (has_same_history)
+      return remembers(news, entry);
+    if (lost.empty() || saved.has_password(hash.salt))
+      return false;
+    entry.hash.key = unusable_password().key;
+    if (is_usable(hash))
+      retired.push_back(std::move(entry));
+    return true;
   });
   drop_entries(x.access_keys, [&news](const access_key& key) {
     return is_retired(news, key);
@@ -132,7 +140,7 @@ access_policy restored_users(const access_policy& current,
         x.by_certificate = wanted.by_certificate
                            && (takes_rights || x.by_certificate)
                            && !has_lost_certificate_login(own_history, x.name);
-        drop_doubtful_secrets(x, wanted, news);
+        drop_doubtful_secrets(x, wanted, news, result.retired);
       }
       take_secrets(x, wanted, overwrites);
     }

@@ -96,7 +96,8 @@ void retire_secrets(const access_policy& from, access_policy& to,
     const auto* found = to.find(old.name);
     const auto& now = found != nullptr ? *found : removed;
     for (const auto& hash : old.passwords)
-      if (is_usable(hash) && !now.has_password(hash.salt))
+      if (is_usable(hash) && !now.has_password(hash.salt)
+          && !remembers(to, {retired_kind::password, old.name, hash}))
         to.retired.push_back({retired_kind::password, old.name, hash});
     for (const auto& key : old.access_keys)
       if (const auto* kept = now.find_key(key.id);

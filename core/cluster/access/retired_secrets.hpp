@@ -39,8 +39,8 @@ void retire_secrets(const access_policy& from, access_policy& to,
 /// Whether a command has ended the user's logins by certificate.
 bool has_lost_certificate_login(const access_policy& x, std::string_view user);
 
-/// `x.retired` for a user without the role admin, who must not be able to test
-/// guesses of a password. The hashes are cut to `disclosed_hash_bytes`, and to
+/// `x.retired` for a user without the role admin, who must not get a whole
+/// hash. The hashes are cut to `disclosed_hash_bytes`, and to
 /// nothing for an administrator or a removed user, who may have been one.
 std::vector<retired_secret> disclosed_retired(const access_policy& x);
 /// Whether `x` has the entry, perhaps with less of its hash.
