@@ -18,7 +18,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <random>
 
@@ -286,17 +285,14 @@ bool start_from_other_first_epoch(const node_config& config,
                                   storage::failure& error) {
   const auto& directory = config.node.data_directory;
   auto lock = storage::directory_lock::acquire(directory, error);
-  // Unlike a deletion, the move leaves no partial store after a crash.
-  auto unused = lock
-                  ? storage::set_aside(directory, wall_us() / 1'000'000, error)
-                  : std::string{};
-  if (unused.empty())
+  auto kept
+    = lock ? storage::set_aside(directory, wall_us() / 1'000'000, error) : "";
+  if (kept.empty())
     return false;
-  std::error_code ignored;
-  std::filesystem::remove_all(unused, ignored);
-  spdlog::info("node {} has no data yet, and restarts with the keyspace policy "
-               "that the other members were founded with",
-               config.node.name);
+  spdlog::warn("node {} restarts with the keyspace policy that the other "
+               "members were founded with; its store has no data, and was "
+               "moved to {}, which you can delete",
+               config.node.name, kept);
   return storage::write_member(
     directory, mark_of_founder(config.other_first_epoch.value(), config.self),
     error);
