@@ -255,6 +255,10 @@ bool keyspace_client::is_linearizable() const {
   return ks != nullptr && ks->is_linearizable();
 }
 
+bool keyspace_client::is_one_partition() const {
+  return is_linearizable() && !keyspace()->has_slot_rules();
+}
+
 bool keyspace_client::is_mergeable() const {
   const auto* ks = keyspace();
   return ks != nullptr && ks->is_mergeable();
@@ -292,6 +296,13 @@ void keyspace_client::write(std::string_view key,
 
 void keyspace_client::write(std::string_view key, client_put body,
                             answer_to done) const {
+  if (is_linearizable()) {
+    auto refusal = error_response(
+      errc::bad_message, "a linearizable keyspace has no contexts, so this "
+                         "would overwrite concurrent writes; use WATCH, or SET "
+                         "with IFEQ");
+    return done(refusal);
+  }
   auto op = scope_.operation(key, std::move(body));
   op.latest_only = false;
   host_->ask(std::move(op), std::move(done));

@@ -104,6 +104,8 @@ public:
   }
   bool is_linearizable() const;
   bool is_mergeable() const;
+  /// Linearizable, with one partition that cannot split.
+  bool is_one_partition() const;
   key_group group_keys() const;
 
   /// A connection's commands take effect in order if each adds its keys to such

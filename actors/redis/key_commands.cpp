@@ -114,10 +114,6 @@ void get_all(redis_call& call) {
 
 /// The new context: it replaces what the given one has seen.
 void write_with(redis_call call, client_put body) {
-  if (call.keyspace().is_linearizable())
-    return call.done(
-      reply::error("ERR a linearizable keyspace has no contexts, so this would "
-                   "overwrite concurrent writes; use WATCH, or SET with IFEQ"));
   call.keyspace().write(call.arguments[1], std::move(body),
                         [done = std::move(call.done)](client_answer& a) {
                           done(a.code == errc::none

@@ -230,15 +230,14 @@ void keys(redis_call& call) {
     else
       done(reply::array(std::move(w.keys)));
   };
-  if (!x->keyspace.is_linearizable() || x->slots
-      || x->keyspace.keyspace()->has_slot_rules())
+  if (x->slots || !x->keyspace.is_one_partition())
     return go_on(x);
   x->keyspace.call_partitions(
     {"dbsize"}, false, [x, done = std::move(call.done)](const reply& size) {
       if (size.is_error())
         done(size);
       else if (size.number > max_keys_read_at_once
-               || !x->keyspace.is_linearizable())
+               || !x->keyspace.is_one_partition())
         go_on(x);
       else
         x->keyspace.call_partitions({"keys", x->pattern}, false, done);

@@ -62,8 +62,7 @@ private:
     if (a.code != errc::none) {
       fail(error_of(a.failure()));
     } else if (a.values.empty() && copied_
-               && client_.database != there_.database
-               && destination().is_linearizable()) {
+               && client_.database != there_.database) {
       take_back();
     } else if (a.values.empty()) {
       // Somebody has deleted it since it was copied, or renamed it.
