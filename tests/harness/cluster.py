@@ -120,7 +120,9 @@ class Cluster:
         ]
         for name, knobs in keyspaces.items():
             lines.append(f"[keyspaces.{name}]")
-            lines += [f"{knob} = {json.dumps(value)}" for knob, value in knobs.items()]
+            # None leaves the policy to the node, whose default depends on its ports.
+            knobs = {"policy": "siblings"} | knobs
+            lines += [f"{key} = {json.dumps(x)}" for key, x in knobs.items() if x is not None]
         node.config.write_text("\n".join(lines) + "\n")
 
     def add_joiner(self, name, via="n1 n2 n3", **knobs):

@@ -51,7 +51,7 @@ class FeedCase(ProcessTest):
         return client
 
     def alter(self, *options: Any) -> None:
-        self.done(self.cluster.covey("keyspace", "alter", "default", *options))
+        self.done(self.cluster.covey("keyspace", "alter", "default", "--delete-data", *options))
 
     def changes(self, *options: Any) -> list[Any]:
         lines = self.done(self.cluster.covey("changes", *options)).splitlines()

@@ -50,7 +50,8 @@ class QuotaCase(ProcessTest):
         return result
 
     def alter(self, keyspace: str, *options: Any) -> None:
-        self.done(self.cluster.covey("keyspace", "alter", keyspace, *options, via="n2"))
+        alter = "keyspace", "alter", keyspace, "--delete-data"
+        self.done(self.cluster.covey(*alter, *options, via="n2"))
 
     def has_usage(self, node: str, **expected: dict[str, Any]) -> bool:
         listed = self.cluster.covey("keyspace", "list", "--json", via=node)

@@ -74,7 +74,7 @@ class RegionCluster(ClusterOfAnyVersion):
         return connection
 
     def alter(self, keyspace: str, *options: str) -> None:
-        outcome = self.covey("keyspace", "alter", keyspace, *options)
+        outcome = self.covey("keyspace", "alter", keyspace, "--delete-data", *options)
         assert outcome.code == 0, outcome.err
 
     def partitions(self, keyspace: str) -> list[Any]:

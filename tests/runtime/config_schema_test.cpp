@@ -130,9 +130,14 @@ CAF_TEST(defaults are within their own limits) {
 CAF_TEST(annotated.conf lists every knob with its default and nothing else) {
   auto content = covey::ini::read_config_file(annotated);
   CAF_CHECK_EQUAL(content.error, "");
-  CAF_REQUIRE_EQUAL(content.entries.size(), schema().size());
-  for (size_t i = 0; i < schema().size(); ++i) {
-    auto& k = schema()[i];
+  // A setting with a derived default is only a comment.
+  std::vector<knob> written;
+  for (const auto& k : schema())
+    if (k.required || k.default_note.empty())
+      written.push_back(k);
+  CAF_REQUIRE_EQUAL(content.entries.size(), written.size());
+  for (size_t i = 0; i < written.size(); ++i) {
+    auto& k = written[i];
     auto& entry = content.entries[i];
     CAF_CHECK_EQUAL(entry.section + "." + entry.key, name_of(k));
     if (k.default_note.empty())

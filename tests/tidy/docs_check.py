@@ -107,8 +107,8 @@ def setting_names() -> Iterator[str]:
         if line.startswith("["):
             section = line.strip("[]").replace(".default", ".NAME")
             yield section
-        elif key := re.match(r"([\w-]+) =", line):
-            yield f"{section}.{key[1]}"
+        elif key := re.match(r"(?:; )?([\w-]+) = \S+$|([\w-]+) =", line):
+            yield f"{section}.{key[1] or key[2]}"
 
 
 def statistic_names() -> list[str]:

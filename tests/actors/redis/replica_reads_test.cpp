@@ -194,6 +194,12 @@ CAF_TEST(by default only a client that reads from replicas is told of them) {
   CAF_REQUIRE_EQUAL(runs.size(), 4u);
   CAF_CHECK_EQUAL(runs[0].home, 3);
   CAF_CHECK(runs[0].replicas.empty());
+  // Without cluster ports, each master would count all keys.
+  CAF_CHECK(says("CLUSTER INFO", "cluster_known_nodes:4 cluster_size:1"));
+  host.shared().advertises_cluster_ports = true;
+  host.shared().cluster_port = 17379;
+  for (auto& port : host.shared().cluster_ports)
+    port = 17379;
   CAF_CHECK(!says("CLUSTER NODES", "slave"));
   run("READONLY");
   runs = slot_map();

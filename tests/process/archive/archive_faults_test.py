@@ -79,7 +79,7 @@ class FaultsTest(ArchiveCase):
         change("split", "dynamodb", "--after", "a")
         change("split", "dynamodb", "--after", "b")
         # The partition has no keys, and merges once its feed has been silent for this long.
-        change("alter", "dynamodb", "--feed-retention-s", 5)
+        change("alter", "dynamodb", "--feed-retention-s", 5, "--delete-data")
         merge = "keyspace", "merge", "dynamodb", "--partition", 1
         wait_until(lambda: self.primary.covey(*merge).code == 0, WAIT_SECONDS, "the merge")
         change("alter", "dynamodb", "--feed-retention-s", 3600)

@@ -90,7 +90,7 @@ class PointsTest(ArchiveCase):
         self.assertEqual((archiver.log(), archiver.points()[0]["keys"]), ("", 12000))
         self.done(self.restore_as(cluster, "spilled"))
         self.assertEqual(self.exported(cluster, "spilled"), self.exported(cluster))
-        self.done(cluster.covey("keyspace", "alter", "default", "--feed", "off"))
+        self.done(cluster.covey("keyspace", "alter", "default", "--feed", "off", "--delete-data"))
         self.done(cluster.covey("delete", "k7"))
         self.assertIn("no longer has all changes", self.start_archiver(cluster).log())
         self.done(self.restore_as(cluster, "copy"))

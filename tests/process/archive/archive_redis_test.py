@@ -33,7 +33,8 @@ class StoredTimesTest(ArchiveCase):
         self.archived_time(cluster)
         self.done(self.restore_as(cluster, "copy"))
         self.assertNotEqual(self.restore_as(cluster, "plain").code, 0)
-        self.done(cluster.covey("keyspace", "alter", "copy", "--serves", "redis:1"))
+        change = "copy", "--serves", "redis:1", "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change))
         wait_until(lambda: client.run(["SELECT", 1]) == "+OK", WAIT_SECONDS, "the copy is served")
         self.assertEqual({key: times_of(client, key) for key in sizes}, expected)
         self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)

@@ -88,7 +88,8 @@ class ToolsTest(ArchiveCase, PresetCase):
         key = "--secrets-key-file", self.directory / "key"
         archiver = self.start_archiver(primary, *key)
         self.done(primary.apply(described))
-        self.done(standby.covey("keyspace", "alter", "db15", "--serves", "redis:15", "--ttl-s", 9))
+        change = "db15", "--serves", "redis:15", "--ttl-s", 9, "--delete-data"
+        self.done(standby.covey("keyspace", "alter", *change))
         follower = self.start_service(standby, "restore")
         self.wait_for_standby(follower, archiver, "db15")
         add = "keyspace add new --policy linearizable --serves redis:15"

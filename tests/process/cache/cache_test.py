@@ -114,9 +114,11 @@ class CacheTest(MemcachedCase):
             (["alter", "stored", "--cache-mb", "5"], "only a cache"),
         ]:
             self.assertIn(words, cluster.covey("keyspace", *arguments).err)
-        self.done(cluster.covey("keyspace", "alter", "default", "--cache-mb", "16"))
+        change = "default", "--cache-mb", "16", "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change))
         self.wait_for_total(cluster, "cache.limit_bytes", 3 * 16 << 20)
-        self.done(cluster.covey("keyspace", "alter", "default", "--ttl-s", "900", via="n3"))
+        change = "default", "--ttl-s", "900", "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change, via="n3"))
         with_default_ttl = "ms a 1 T0 q\r\nx\r\nmg a t"
         wait_until(
             lambda: memcached.text(with_default_ttl) == "HD t900", WAIT_SECONDS, "it applies"

@@ -65,7 +65,8 @@ class ClientShardingTest(MemcachedCase):
         self.fill(client, "again")
 
     def alter(self, cluster: Any, sharding: str) -> str:
-        outcome = cluster.covey("keyspace", "alter", "default", "--sharding", sharding)
+        change = "default", "--sharding", sharding, "--delete-data"
+        outcome = cluster.covey("keyspace", "alter", *change)
         self.done(outcome)
         return str(outcome.err)
 

@@ -56,8 +56,8 @@ def annotated_knobs():
     for line in ANNOTATED.read_text().splitlines():
         if found := re.fullmatch(r"\[(.+)\]", line):
             section = found[1].replace("keyspaces.default", "keyspaces.NAME")
-        elif found := re.match(r"([a-z0-9-]+) = ", line):
-            knobs.append(f"--{section}.{found[1]}")
+        elif found := re.match(r"([a-z0-9-]+) = |; ([a-z0-9-]+) = \S+$", line):
+            knobs.append(f"--{section}.{found[1] or found[2]}")
     return knobs
 
 

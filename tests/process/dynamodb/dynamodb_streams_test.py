@@ -156,7 +156,7 @@ class StreamsTest(DynamoDBCase):
         self.assertEqual(self.read(self.open(busy, "AT_TIMESTAMP", Timestamp=times["c"])), "cdefgh")
         self.assertNotIn("trimmed", str(self.cluster.status("n3")["warnings"]))
 
-        self.covey("settings", "set", "dynamodb.stream-budget-mb=1")
+        self.covey("settings", "set", "dynamodb.stream-budget-mb=1", "--delete-data")
         wait_until(lambda: self.read(self.open(busy, "TRIM_HORIZON")) == "efgh", WAIT_SECONDS,
                    "the oldest records are trimmed")
         self.assertEqual(self.read(oldest), TRIMMED)

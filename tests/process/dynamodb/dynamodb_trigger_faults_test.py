@@ -159,7 +159,8 @@ class TriggerFaultsTest(SdkCase):
         large = {"v": {"S": "x" * 300_000}}
         for number in range(20):
             link.call("PutItem", TableName="Orders", Item=item(number) | large)
-        self.done(self.cluster.covey("keyspace", "alter", "dynamodb", "--max-mb", "1"))
+        change = "dynamodb", "--max-mb", "1", "--delete-data"
+        self.done(self.cluster.covey("keyspace", "alter", *change))
 
         def is_refused() -> bool:
             put = {"TableName": "Orders", "Item": item(20 + next(self.numbers))}

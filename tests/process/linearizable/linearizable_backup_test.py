@@ -88,7 +88,8 @@ class SingleNodeTest(BackupCase):
     def test_incremental_backups_restore_into_every_policy(self) -> None:
         client = self.fill("default")
         # It applies to new keys, not to restored ones.
-        self.done(self.cluster.covey("keyspace", "alter", "default", "--ttl-s", "1d"))
+        change = "default", "--ttl-s", "1d", "--delete-data"
+        self.done(self.cluster.covey("keyspace", "alter", *change))
         first, before = self.backup("default"), self.contents("default")
         self.assertEqual((first["keys"], self.manifest(first)["format"]), (303, 4))
         client.sadd("set", "c")

@@ -29,7 +29,7 @@ class SingleNodeTest(MergeCase):
         self.alter("--feed", "new")
         client.set("a", 1)
         self.refused(self.merge(2), REJECTED, "cancelled", "change feed")
-        self.alter("--feed", "off", "--delete-data")
+        self.alter("--feed", "off")
         self.assertIn(b"partition 2 is merged", self.done(self.merge(2)))
         self.assertEqual((self.partitions(), client.get("a")), ([0, 1], b"1"))
         self.refused(self.merge(2), REJECTED, "does not exist")

@@ -46,7 +46,7 @@ class ServedPortsTest(PresetCase):
         self.assertEqual(self.done(self.cluster.covey("--keyspace", "shop", "get", "a")), b"1")
         self.refused(self.keyspace("remove", "shop", "--yes"), REJECTED, "serves redis:16")
         client.send(["BLPOP", "queue", 0])
-        self.done(self.keyspace("alter", "shop", "--serves", ""))
+        self.done(self.keyspace("alter", "shop", "--serves", "", "--delete-data"))
         self.assertRaises(ConnectionError, client.read)
         self.assertIn("out of range", self.connect_redis("n3").run(["SELECT", 16]))
 
@@ -60,7 +60,7 @@ class ServedPortsTest(PresetCase):
         watcher.run(["SELECT", 16])
         client.send(["EXEC"])
         wait_until(lambda: watcher.run(["GET", 0]) == b"1", WAIT_SECONDS, "EXEC runs")
-        self.done(self.keyspace("alter", "new", "--serves", "redis:16"))
+        self.done(self.keyspace("alter", "new", "--serves", "redis:16", "--delete-data"))
         self.assertRaises(ConnectionError, watcher.read)
         self.assertEqual(self.done(self.cluster.covey("--keyspace", "new", "keys")), b"")
 
@@ -83,7 +83,7 @@ class ServedPortsTest(PresetCase):
         self.add("tables", "--ordered", "--serves", "dynamodb")
         self.assertTrue(tables.is_closed())
         self.assertEqual(self.connect_dynamodb().call("ListTables")["TableNames"], [])
-        self.done(self.keyspace("alter", "dynamodb", "--serves", "dynamodb"))
+        self.done(self.keyspace("alter", "dynamodb", "--serves", "dynamodb", "--delete-data"))
         self.assertEqual(self.connect_dynamodb().call("ListTables")["TableNames"], ["Orders"])
 
         self.add("fresh", "--serves", "redis:0", "--max-mb", 5)

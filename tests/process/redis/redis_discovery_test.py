@@ -111,7 +111,7 @@ class DiscoveryTest(ProcessTest):
 
     def test_slot_maps_list_every_node(self) -> None:
         nodes = self.share(self.start)
-        ports = set(map(self.port, nodes))
+        ports = {self.port(x) + 11_000 for x in nodes}
         for node in nodes:
             client = self.client(node)
             client.response_callbacks.clear()
@@ -123,7 +123,7 @@ class DiscoveryTest(ProcessTest):
             self.assertEqual(len(client.execute_command("CLUSTER", "SHARDS")), 3)
             lines = client.execute_command("CLUSTER", "NODES").splitlines()
             self.assertEqual(sorted("myself" in x for x in lines), [False, False, True])
-        check = ["redis-cli", "--cluster", "check", f"127.0.0.1:{self.port(nodes[1])}"]
+        check = ["redis-cli", "--cluster", "check", f"127.0.0.1:{max(ports)}"]
         wait_until(lambda: run_program(check).code == 0, WAIT_SECONDS, "redis-cli accepts the maps")
 
     def test_a_node_that_is_cut_off_fails_its_check_and_closes_its_connections(self) -> None:
@@ -150,7 +150,7 @@ class DiscoveryTest(ProcessTest):
         self.assertEqual(self.client(node).incr("visits"), 1)
 
     def test_the_preset_gives_one_node_lists_databases_and_large_values(self) -> None:
-        cluster = Cluster(1, {"default": {}}, {"preset": "redis"})
+        cluster = Cluster(1, {"default": {"policy": None}}, {"preset": "redis"})
         self.own(cluster)
         node = cluster["n1"]
         node.config.write_text(node.config.read_text().replace("[keyspaces.default]\n", ""))

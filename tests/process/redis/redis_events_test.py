@@ -226,7 +226,7 @@ class OperatorTest(EventsCase):
         self.assertEqual(self.client().client_kill_filter(_id=number), 1)
         self.assertEqual(workers[2].replies.read(), b"")
         self.client().client_kill_filter(_type="normal")
-        self.assertEqual(workers[1].run(["PING"]), "+PONG")
+        self.assertEqual(workers[1].replies.read(), b"")
 
     def test_a_script_scans_every_key_once(self) -> None:
         client = self.client()

@@ -130,7 +130,7 @@ class SingleNodeTest(ProcessTest):
 
 class FileTest(ProcessTest):
     def make_cluster(self, with_port="n1 n2 n3", **knobs):
-        self.cluster = Cluster(3, {"default": {}}, knobs)
+        self.cluster = Cluster(3, {"default": {"policy": None}}, knobs)
         self.own(self.cluster)
         for name in with_port.split():
             self.cluster[name].knobs["redis.port"] = PORT_POOL.take()
@@ -182,7 +182,7 @@ class FileTest(ProcessTest):
         self.assertEqual(self.policy(), "linearizable")
 
     def test_an_edit_that_would_hide_keys_stops_the_start(self):
-        cluster = Cluster(1, {"default": {}})
+        cluster = Cluster(1, {"default": {"policy": None}})
         self.own(cluster)
         cluster.start()
         self.done(cluster.covey("put", "{user}1", "value"))

@@ -117,7 +117,8 @@ class EvictionTest(RedisCase):
         )
         self.assertEqual(client.keys("cached*"), [])
         self.assertGreaterEqual(client.dbsize(), 3000)
-        self.done(cluster.covey("keyspace", "alter", "default", "--eviction", "allkeys-lru"))
+        change = "default", "--eviction", "allkeys-lru", "--delete-data"
+        self.done(cluster.covey("keyspace", "alter", *change))
         self.assertTrue(client.set("k", "v"))
         wait_until(lambda: client.dbsize() < 1050, WAIT_SECONDS, "it shrinks without writes")
         self.assertEqual(client.info()["maxmemory_policy"], "allkeys-lru")
