@@ -259,8 +259,8 @@ std::unique_ptr<partition_snapshots> point_taker::pin(backup_manifest& next,
     context_.kv, how_, next.keyspaces.front().settings, id);
   if (id == 0 && follows)
     leftovers_.save({result->id(), checker_.kept_snapshot()});
-  result->on_failed_release([this](uint64_t id) {
-    leftovers_.add(id);
+  result->on_failed_release([this](uint64_t snapshot) {
+    leftovers_.add(snapshot);
   });
   auto start_ms = context_.now_ms();
   checked(with_retries([&result] {

@@ -292,7 +292,15 @@ std::string restore_run::open_description(description_restore& settings) {
     print_warning("restore",
                   "the backup is of a release before 0.5.0, so "
                   "users, access control and quotas are not restored");
-  return is_whole ? settings.open(newest.description) : "";
+  auto error = is_whole ? settings.open(newest.description) : "";
+  if (!error.empty() || !uses_description_ || opts_.choice.at.empty())
+    return error;
+  // Going back to before a break-in must not bring back what was revoked since.
+  for (const auto& x :
+       {owner_of_backups(location_), owner_of_points(location_)})
+    if (error.empty() && x.time_ms > newest.time_ms)
+      error = settings.add_later_revocations(x.description);
+  return error;
 }
 
 std::vector<const backup_keyspace*> restore_run::selected_keyspaces() const {

@@ -206,6 +206,22 @@ std::string description_restore::open(const saved_description& saved) {
   return read_users(saved);
 }
 
+std::string
+description_restore::add_later_revocations(const saved_description& later) {
+  if (!has_users() || later.text.empty())
+    return {};
+  description_restore newer{opts_, kv_, {}};
+  if (auto error = newer.open(later); !error.empty() || !newer.has_users())
+    return error;
+  auto merged = restored_users(users_, newer.users_, {false, false, ""});
+  for (const auto& x : newer.users_.users)
+    if (users_.find(x.name) == nullptr)
+      remove_user(merged, x.name);
+  add_retired(merged, users_.retired);
+  users_ = std::move(merged);
+  return {};
+}
+
 std::string description_restore::read_users(const saved_description& saved) {
   auto decrypt = [this](const std::string& text) {
     return text.empty() || rules_.secrets_key.empty()

@@ -49,6 +49,9 @@ public:
   /// Call it before anything is written. Returns an error, such as for a wrong
   /// key, or nothing.
   std::string open(const saved_description& saved);
+  /// Call it after `open`. Takes from the users the rights and secrets that
+  /// they no longer have in `later`. Returns an error, or nothing.
+  std::string add_later_revocations(const saved_description& later);
   bool has_users() const {
     return wanted_.is_enforced.has_value();
   }

@@ -56,8 +56,8 @@ public:
   size_t size() const {
     return ports_.size();
   }
-  const port_status& status_of(item_source port) const {
-    return ports_.at(port - 1).status;
+  const port_status& status_of(item_source source) const {
+    return ports_.at(source - 1).status;
   }
 
 private:

@@ -137,6 +137,28 @@ class RestoredAccessTest(ArchiveCase, PresetCase):
             self.done(self.apply_users(cluster, PASSWORD))
             self.assertEqual(self.read_card(cluster, password=PASSWORD), b"4111")
 
+    def test_an_earlier_backup_gets_the_later_revocations_and_keeps_a_good_password(self):
+        primary = self.start_primary()
+        self.done(self.apply_users(primary, LEAKED, USERS + DEPARTED))
+        self.done(primary.covey("--user", "backup", "backup", self.location))
+        (earlier,) = (x.name for x in self.location.iterdir() if (x / "manifest.json").exists())
+        self.take_credentials(primary)
+        self.done(primary.covey("--user", "backup", "backup", self.location))
+        rebuilt = self.start_empty()
+        self.done(self.apply_users(rebuilt, PASSWORD))
+        self.done(rebuilt.covey("restore", self.location, "--at", earlier))
+        self.check_logins(rebuilt)
+        self.done(self.apply_users(rebuilt, PASSWORD))
+        self.assertEqual(self.read_card(rebuilt, password=PASSWORD), b"4111")
+
+    def test_the_administrator_of_a_keyspace_meets_the_guard(self):
+        cluster = self.start_primary()
+        self.done(self.apply_users(cluster, PASSWORD))
+        self.done(cluster.covey("user", "alter", "app", "--grant", "default=admin"))
+        alter = "--user", "app", "keyspace", "alter", "default"
+        self.done(cluster.covey(*alter, "--feed", "keys"))
+        self.refused(cluster.covey(*alter, "--ttl-s", 1), REJECTED, "add --delete-data")
+
     def test_a_restore_takes_back_what_a_stale_description_has_given(self):
         primary = self.start_primary()
         stale = USERS.replace("db1=read", "*=read") + DEPARTED

@@ -121,6 +121,19 @@ class SingleNodeTest(ProcessTest):
         self.done(self.covey(*alter, "--max-mb", "1000"))
         self.done(self.covey(*alter, "--max-mb", "1", "--delete-data"))
 
+    def test_a_restore_does_not_make_a_keyspace_in_use_expire(self):
+        self.start()
+        backups = self.enterContext(tempfile.TemporaryDirectory())
+        self.done(self.covey("keyspace", "alter", "default", "--ttl-s", "1"))
+        self.done(self.covey("backup", backups))
+        self.done(self.covey("keyspace", "alter", "default", "--ttl-s", "0"))
+        self.done(self.covey("put", "key", "value"))
+        before = self.done(self.covey("describe"))
+        restored = self.covey("restore", backups, "--continue", "--with-description")
+        self.assertEqual(restored.code, REJECTED, restored.err)
+        self.assertIn("--delete-data", restored.err)
+        self.assertEqual(self.done(self.covey("describe")), before)
+
     def test_a_converted_keyspace_keeps_its_quota(self):
         self.start()
         self.done(self.covey("keyspace", "alter", "default", "--max-mb", "500"))
