@@ -36,7 +36,7 @@ const char* effect_of_policy(const wire::KeyspaceStatus& saved,
     return "concurrent writes are merged, and some Redis commands are refused";
   return saved.policy() == "siblings"
            ? "every request needs a majority of the replicas, and keys with "
-             "siblings are not restored"
+             "siblings are not restored; use --as NAME to keep them"
            : "every request needs a majority of the replicas";
 }
 

@@ -114,6 +114,8 @@ struct node_config {
   std::optional<uint64_t> seed_hash;
   /// Of the epoch that the members listed make, as they are listed now.
   uint64_t configured_hash = 0;
+  /// Not empty: why `epoch` must not be used if the store has no decided one.
+  std::string harmful_edit;
   /// --restored: the data directory is a copy, and may lack recent writes.
   bool restored = false;
   /// --migrate: all nodes were stopped, so data from before cluster version

@@ -66,20 +66,14 @@ next_step take_over(const storage::member_mark& mark, node_config& config,
   return next_step::serve;
 }
 
-/// Uses the edited configuration of a cluster that has decided nothing.
-next_step follow_edits(const storage::member_mark& mark, node_config& config,
-                       storage::failure& error) {
+/// Uses an edited configuration until the store shows a decided epoch.
+void follow_edits(const storage::member_mark& mark, node_config& config) {
   config.seed_hash = mark.seed_hash;
   // A cluster without a version is still being set up, and release 0.6.0 did
   // not note edits.
-  if (mark.cluster_version <= core::oldest_cluster_version)
-    return next_step::serve;
-  auto why = core::why_edit_endangers_data(mark.epoch.value(), config.epoch);
-  if (why.empty())
-    return next_step::serve;
-  error = "the configuration does not match data directory "
-          + config.node.data_directory + ": " + why;
-  return next_step::fail;
+  if (mark.cluster_version > core::oldest_cluster_version)
+    config.harmful_edit
+      = core::why_edit_endangers_data(mark.epoch.value(), config.epoch);
 }
 
 /// Asks until the node is a member.
@@ -182,7 +176,9 @@ next_step identify(node_config& config, const interruptible_wait& wait,
                    && mark->epoch->id == config.epoch.id
                    && !has_only_moved(*mark->epoch, config.epoch)
                : !storage::is_unused(directory))) {
-    return mark ? follow_edits(*mark, config, error) : next_step::serve;
+    if (mark)
+      follow_edits(*mark, config);
+    return next_step::serve;
   }
   if (mark && mark->admitted())
     return take_over(*mark, config, error);

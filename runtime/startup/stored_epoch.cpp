@@ -15,6 +15,10 @@ epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
   std::string_view bytes;
   auto row = storage::kept_row(epoch_store::epoch_name);
   auto found = session->get(storage::system_table, row, bytes);
+  if (found == storage::status::not_found && !config.harmful_edit.empty()) {
+    error = "the configuration was edited, and " + config.harmful_edit;
+    return nullptr;
+  }
   if (found == storage::status::not_found)
     return std::make_shared<const core::epoch>(config.epoch);
   if (found != storage::status::ok) {

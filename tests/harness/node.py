@@ -9,7 +9,8 @@ import subprocess
 from tests.harness.programs import COVEYD, START_SECONDS, STOP_SECONDS, run_program, wait_until
 
 # Below the range from which the system gives ports to outgoing connections.
-# A Redis port implies a cluster port 11000 above it, which must stay below the ephemeral range.
+# A Redis port implies a cluster port this far above it, which must stay below the ephemeral range.
+CLUSTER_PORT_OFFSET = 11_000
 PORTS = range(12000, 21700)
 
 

@@ -56,8 +56,9 @@ CAF_TEST(a key has its last value or none and the totals count what is found) {
         auto* stored = x.store(key, model[key].first, model[key].second);
         CAF_REQUIRE(stored != nullptr || size > log_bytes / 5);
         if (stored != nullptr)
-          CAF_REQUIRE_LESS(std::exchange(last_version, stored->version),
-                           stored->version);
+          CAF_REQUIRE_LESS(
+            std::exchange(last_version, uint64_t{stored->version}),
+            uint64_t{stored->version});
       } else if (choice < 550) {
         x.log.remove({key, hash64(key)});
         model.erase(key);

@@ -368,7 +368,8 @@ class AccessTest(ProcessTest):
                         ["trigger", "Orders", "--post", url, "--endpoint-url", url],
                         ["copy-table", "Orders", "--to", url, "--from", url,
                          "--state", home.path("state")]):
-            outcome = run_program([COVEY, "--tls-ca", home.path("ca.crt"), *command])
+            key = "env", "AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy"
+            outcome = run_program([*key, COVEY, "--tls-ca", home.path("ca.crt"), *command])
             self.refused(outcome, UNAVAILABLE, "127.0.0.2", "--host NAME")
 
 

@@ -10,6 +10,7 @@ from typing import Any
 
 from tests.harness.centres import spread
 from tests.harness.cluster import BIN, Cluster, ProcessTest, wait_until
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.mergeable_case import MergeableCase
 
 KEYS = 4000
@@ -244,9 +245,9 @@ class LocalRedisTest(MergeableCase):
             )
 
     def test_cluster_clients_stay_in_their_data_centre(self) -> None:
-        ports = {node.knobs["redis.port"] for node in self.cluster}
+        ports = {node.knobs["redis.port"] + CLUSTER_PORT_OFFSET for node in self.cluster}
         for node in self.cluster:
-            client, port = self.client(node), node.knobs["redis.port"]
+            client, port = self.client(node), node.knobs["redis.port"] + CLUSTER_PORT_OFFSET
             ranges = client("CLUSTER SLOTS")
             self.assertEqual({server[1] for x in ranges for server in x[2:]}, {port})
             self.assertEqual(sum(last - first + 1 for first, last, *_ in ranges), 16384)

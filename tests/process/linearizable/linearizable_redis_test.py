@@ -18,6 +18,7 @@ from tests.harness.linearizable_case import (
     LinearizableCase,
     wait_until_served,
 )
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.redis_case import redis, reply_or_error
 
 ROUNDS = 60
@@ -277,7 +278,7 @@ class LeadersTest(LinearizableCase):
             wait_until_served(port)
 
     def test_cluster_clients_are_sent_to_the_leaders(self) -> None:
-        names = {port: name for name, port in self.ports.items()}
+        names = {port + CLUSTER_PORT_OFFSET: name for name, port in self.ports.items()}
 
         def lists_leaders() -> bool:
             slots = self.client("n1", SHARDED).execute_command("CLUSTER", "SLOTS")

@@ -9,6 +9,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.redis_case import RedisCase, redis
 from tests.harness.resp import Connection
 
@@ -163,7 +164,7 @@ class RedisClusterTest(RedisCase):
             client.set(f"key-{i}", "v")
         cluster["n3"].kill()
         plain = redis.Redis(port=ports["n1"])
-        gone = str(ports["n3"])
+        gone = str(ports["n3"] + CLUSTER_PORT_OFFSET)
         wait_until(lambda: gone not in str(plain.cluster("slots")), 20, "n3 is not named")
         self.read_all(client)
         self.read_all(redis.RedisCluster("127.0.0.1", ports["n2"]))

@@ -7,6 +7,7 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest, run_program, wait_until
 from tests.harness.failover import WAIT_SECONDS, FailoverCluster
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.redis_case import connect, redis, reply_or_error, with_redis
 
 
@@ -111,7 +112,7 @@ class DiscoveryTest(ProcessTest):
 
     def test_slot_maps_list_every_node(self) -> None:
         nodes = self.share(self.start)
-        ports = {self.port(x) + 11_000 for x in nodes}
+        ports = {self.port(x) + CLUSTER_PORT_OFFSET for x in nodes}
         for node in nodes:
             client = self.client(node)
             client.response_callbacks.clear()

@@ -16,6 +16,7 @@ from tests.harness.linearizable_case import (
     LinearizableCase,
     wait_until_served,
 )
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.redis_case import RedisCase, redis, reply_or_error
 from tests.harness.resp import Connection
 
@@ -183,7 +184,8 @@ class PubSubFailoverTest(PubSubCase):
         def leader() -> Any:
             """Of the first partition, which has the key {3}."""
             slots = self.client("n1", SHARDED).execute_command("CLUSTER", "SLOTS")
-            return next(name for name, port in self.ports.items() if port == slots[0][2][1])
+            named = slots[0][2][1] - CLUSTER_PORT_OFFSET
+            return next(name for name, port in self.ports.items() if port == named)
 
         victim = leader()
         via, listener = (name for name in self.ports if name != victim)

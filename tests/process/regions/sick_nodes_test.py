@@ -8,6 +8,7 @@ import unittest
 from typing import Any
 
 from tests.harness.cluster import PORT_POOL, ProcessTest, wait_until
+from tests.harness.node import CLUSTER_PORT_OFFSET
 from tests.harness.regions import EVERYWHERE, WAIT_SECONDS, RegionCluster
 
 
@@ -67,7 +68,7 @@ class SickNodesTest(ProcessTest):
         self.expect_sick_east("disk")
         self.assertEqual(self.health("serving"), 503)
         slots = self.west.run(["CLUSTER", "SLOTS"])
-        named = {node[1] for run in slots for node in run[2:]}
+        named = {f":{int(x[1][1:]) - CLUSTER_PORT_OFFSET}" for run in slots for x in run[2:]}
         self.assertEqual(named, {f":{self.cluster.redis_port(x)}" for x in ("west", "north")})
         master = self.west.run(["SENTINEL", "get-master-addr-by-name", "mymaster"])
         self.assertIn(f":{int(master[1])}", named)

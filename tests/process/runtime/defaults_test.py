@@ -210,6 +210,11 @@ class FileTest(ProcessTest):
         ]:
             self.refused(node.start_refused(**edit), 1, words)
         cluster.start()
+        # After a committed change, the file no longer counts.
+        self.done(cluster.covey("keyspace", "add", "more", "--replication", 1))
+        node.terminate()
+        node.knobs["keyspaces.default.hash-tags"] = "true"
+        cluster.start()
         self.assertEqual(self.done(cluster.covey("get", "{user}1")).strip(), b"value")
 
     def count_on_masters(self):
