@@ -217,7 +217,7 @@ std::vector<std::string> partition_survey::damage_warnings() const {
                          "replace or remove any member that is down");
   for (const auto& [name, totals] : members_)
     for (const auto& path : totals.old_directories)
-      result.push_back(name + " keeps its old data directory " + path
+      result.push_back((name + " keeps its old data directory ").append(path)
                        + ", which may hold writes that no other replica has; "
                          "check your data, and then delete it");
   return result;

@@ -3,6 +3,7 @@
 import contextlib
 import shutil
 import unittest
+from typing import Any
 from collections.abc import Iterable
 
 from tests.harness import injectors, skips
@@ -33,6 +34,7 @@ class ListedNodesTest(unittest.TestCase):
     def test_items_that_a_failed_node_would_have_held_are_gone(self) -> None:
         with covey_nodes() as servers:
             failing, other, _ = servers.ports
+            fault: Any
             for fault in injectors.restart, injectors.kill:
                 for port in servers.ports:
                     store(port, keys_of(str(port)))
@@ -64,6 +66,7 @@ class OneAddressTest(unittest.TestCase):
     def test_a_restart_keeps_two_fifths_and_a_stall_costs_only_owned_items(self) -> None:
         with covey_nodes(has_proxy=True) as servers:
             keys = keys_of("page", 3000)
+            fault: Any
             for fault, share in (injectors.restart, 0.4), (injectors.pause, 0.6):
                 with contextlib.ExitStack() as stack:
                     pool = [stack.enter_context(connect(servers.ports[0])) for _ in range(60)]

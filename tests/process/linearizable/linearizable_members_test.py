@@ -55,8 +55,8 @@ class MembersTest(CounterTest):
         cluster = self.start(3)
         self.start_load("n1 n2 n3")
         for replicas in 1, 3:
-            alter = "keyspace", "alter", "wide", "--replication", replicas, "--together"
-            alter += ("--delete-data",)
+            flags = "--together", "--delete-data"
+            alter = "keyspace", "alter", "wide", "--replication", replicas, *flags
             self.done(cluster.covey(*alter))
             self.assertEqual({len(x["voters"]) for x in self.wait_until_healthy()}, {replicas})
             self.wait_for_increments()

@@ -521,7 +521,10 @@ class PortsTest(ProcessTest):
         self.own(cluster)
         node, port = cluster["n1"], with_redis(cluster)["n1"]
         other = int(PORT_POOL.take())
-        for settings, named in ({"redis.cluster-port": 0}, port), ({"redis.cluster-port": other}, other):
+        for settings, named in (
+            ({"redis.cluster-port": 0}, port),
+            ({"redis.cluster-port": other}, other),
+        ):
             node.knobs |= settings
             cluster.start()
             with Connection(port) as client:

@@ -195,7 +195,7 @@ class FileTest(ProcessTest):
         self.assertEqual(self.policy(), "linearizable")
 
     def test_an_edit_that_would_hide_keys_stops_the_start(self):
-        cluster = Cluster(1, {"default": {"policy": None}})
+        cluster = Cluster(1, {"default": {"policy": None, "replication": 1}})
         self.own(cluster)
         cluster.start()
         self.done(cluster.covey("put", "{user}1", "value"))

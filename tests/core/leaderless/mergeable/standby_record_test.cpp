@@ -3,7 +3,6 @@
 #define CAF_SUITE core.standby_record
 
 #include "covey/core/leaderless/mergeable/standby_record.hpp"
-
 #include "covey/tests/core/leaderless/mergeable/mergeable_replica.hpp"
 
 #include <caf/test/unit_test.hpp>
