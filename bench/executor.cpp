@@ -110,7 +110,8 @@ void executor::read_modify_write(const operation& what, callback done) {
           });
 }
 
-void executor::scan(client::scan_cursor from, uint32_t wanted, callback done) {
+void executor::scan(const client::scan_cursor& from, uint32_t wanted,
+                    callback done) {
   client::scan_options options;
   options.request = how_;
   options.page_bytes = wanted * bytes_per_key_;

@@ -58,7 +58,7 @@ private:
   void read(const operation& what, callback done);
   void write(const operation& what, callback done);
   void read_modify_write(const operation& what, callback done);
-  void scan(client::scan_cursor from, uint32_t wanted, callback done);
+  void scan(const client::scan_cursor& from, uint32_t wanted, callback done);
 
   client::request_options how_;
   value_source values_;
