@@ -121,7 +121,7 @@ void executor::scan(const client::scan_cursor& from, uint32_t wanted,
              if (!page.ok() || seen >= wanted || page.next.at_end())
                done({page.code, false, false});
              else
-               scan(std::move(page.next), wanted - seen, done);
+               scan(page.next, wanted - seen, done);
            });
 }
 
