@@ -23,6 +23,7 @@ policy = "linearizable"
 serves = "redis:16"
 max-mb = 500
 feed = "new"
+feed-mb = 100
 [keyspaces.carts]
 policy = "mergeable"
 replication = 1
