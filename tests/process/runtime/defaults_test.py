@@ -108,7 +108,7 @@ class SingleNodeTest(ProcessTest):
         self.done(self.covey(*alter, "--max-mb", "500", "--eviction", "allkeys-lru"))
         client = self.connect()
         client.run(["SET", "key", "value"])
-        before = self.done(self.covey("describe"))
+        before = self.done(self.covey("describe", "--all"))
         for command in [
             (*alter, "--max-mb", "1"),
             (*alter, "--ttl-s", "1"),
@@ -117,7 +117,7 @@ class SingleNodeTest(ProcessTest):
         ]:
             self.refused(self.covey(*command), REJECTED, "add --delete-data")
             self.assertIn("needs --delete-data", self.covey(*command, "--dry-run").err)
-        self.assertEqual(self.done(self.covey("describe")), before)
+        self.assertEqual(self.done(self.covey("describe", "--all")), before)
         self.done(self.covey(*alter, "--max-mb", "1000"))
         self.done(self.covey(*alter, "--max-mb", "1", "--delete-data"))
 
@@ -128,11 +128,11 @@ class SingleNodeTest(ProcessTest):
         self.done(self.covey("backup", backups))
         self.done(self.covey("keyspace", "alter", "default", "--ttl-s", "0"))
         self.done(self.covey("put", "key", "value"))
-        before = self.done(self.covey("describe"))
+        before = self.done(self.covey("describe", "--all"))
         restored = self.covey("restore", backups, "--continue", "--with-description")
         self.assertEqual(restored.code, REJECTED, restored.err)
         self.assertIn("--delete-data", restored.err)
-        self.assertEqual(self.done(self.covey("describe")), before)
+        self.assertEqual(self.done(self.covey("describe", "--all")), before)
 
     def test_a_converted_keyspace_keeps_its_quota(self):
         self.start()
