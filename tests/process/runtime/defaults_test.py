@@ -169,7 +169,7 @@ class FileTest(ProcessTest):
         cluster["n3"].start()
         self.assertEqual(self.policy(), "siblings")
 
-        # An empty node that starts first can ask nobody.
+        # An empty node that starts first finds no member to ask.
         cluster.terminate_all()
         for node in cluster:
             node.knobs["redis.port"] = PORT_POOL.take()
