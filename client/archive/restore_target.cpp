@@ -36,7 +36,8 @@ const char* effect_of_policy(const wire::KeyspaceStatus& saved,
     return "concurrent writes are merged, and some Redis commands are refused";
   return saved.policy() == "siblings"
            ? "every request needs a majority of the replicas, and keys with "
-             "siblings are not restored; use --as NAME to keep them"
+             "siblings are not restored; restore into a new keyspace to keep "
+             "them"
            : "every request needs a majority of the replicas";
 }
 
@@ -107,13 +108,14 @@ int restore_target::check_empty(const std::string& name,
   return exits::done;
 }
 
-int restore_target::check_replaceable(const wire::KeyspaceStatus& here) {
-  return check_empty(
-    here.name(), {core::consistency_level::all, 0},
-    " has policy " + here.policy()
-      + " in the cluster but linearizable in the backup, and is not empty: use "
-        "--as NAME to restore into a new keyspace, or --as "
-      + here.name() + " to keep the policy " + here.policy());
+int restore_target::check_replaceable(const backup_keyspace& ks,
+                                      const wire::KeyspaceStatus& here) {
+  return check_empty(here.name(), {core::consistency_level::all, 0},
+                     " has policy " + here.policy() + " in the cluster but "
+                       + ks.settings.policy()
+                       + " in the backup, and is not empty: use "
+                         "--as NAME to restore into a new keyspace, or --as "
+                       + here.name() + " to keep the policy " + here.policy());
 }
 
 int restore_target::set_read_only(const std::string& name, bool is_on) {
@@ -152,8 +154,8 @@ int restore_target::recreate(const backup_keyspace& ks,
     "restore",
     "keyspace " + here.name() + " is empty and has the policy " + here.policy()
       + "; it refuses writes until it is created again with the policy "
-        "linearizable and the backup's settings, except replication, hash "
-        "tags and quotas");
+      + ks.settings.policy()
+      + " and the backup's settings, except replication, hash tags and quotas");
   // The records of deleted keys are stored by these two settings.
   auto next = ks.settings;
   next.set_replication(here.replication());
@@ -168,7 +170,7 @@ int restore_target::recreate(const backup_keyspace& ks,
   if (code != exits::done)
     return code;
   std::this_thread::sleep_for(read_only_settle_time);
-  code = check_replaceable(here);
+  code = check_replaceable(ks, here);
   if (code == exits::done)
     code = replace(next);
   if (code == exits::done)
@@ -238,7 +240,7 @@ int restore_target::check(const backup_keyspace& ks,
           "hash tags for "
         + name,
       exits::rejected);
-  return check_replaceable(here);
+  return check_replaceable(ks, here);
 }
 
 /// An existing keyspace keeps its settings: its operator may have chosen them.

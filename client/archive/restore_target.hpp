@@ -30,11 +30,11 @@ private:
   int make(const backup_keyspace& ks);
   wire::KeyspaceReply add(wire::KeyspaceRequest& request);
   /// A keyspace of the same name may be just the default of a new cluster. Only
-  /// --as makes a linearizable keyspace leaderless.
+  /// --as changes a keyspace from linearizable to leaderless, or back.
   bool must_recreate(const backup_keyspace& ks,
                      const wire::KeyspaceStatus& here) const {
-    return opts_.as.empty() && is_linearizable(ks.settings)
-           && !is_linearizable(here) && !is_cache(here);
+    return opts_.as.empty() && !is_cache(here)
+           && is_linearizable(ks.settings) != is_linearizable(here);
   }
   /// Replaces the empty keyspace `here`, and updates `here`.
   int recreate(const backup_keyspace& ks, wire::KeyspaceStatus& here);
@@ -43,7 +43,8 @@ private:
   int check_empty(const std::string& name, const core::consistency& level,
                   const std::string& otherwise);
   /// Reads all replicas, because the keys of `here` would be deleted.
-  int check_replaceable(const wire::KeyspaceStatus& here);
+  int check_replaceable(const backup_keyspace& ks,
+                        const wire::KeyspaceStatus& here);
 
   const restore_arguments& opts_;
   client& kv_;

@@ -347,7 +347,12 @@ int restore_run::restore_keyspaces(description_restore& settings,
     print_warning("restore", "these keyspaces have no unfinished restore, and "
                              "keep their present keys: "
                                + skipped);
-  if (chain_.back().point.number != 0 && result == exits::done && !is_in_use_)
+  auto has_versions
+    = std::any_of(steps_.begin(), steps_.end(), [](const auto& x) {
+        return is_linearizable(x.first->settings);
+      });
+  if (has_versions && chain_.back().point.number != 0 && result == exits::done
+      && !is_in_use_)
     print_warning(
       "restore",
       "the restored keys of linearizable keyspaces have new versions, "

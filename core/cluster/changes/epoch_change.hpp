@@ -14,7 +14,7 @@ namespace covey::core {
 
 struct add_keyspace {
   keyspace what;
-  /// First removes a leaderless keyspace of this name, with all its keys.
+  /// First removes a leaderless or read-only keyspace of this name.
   bool replaces = false;
 };
 

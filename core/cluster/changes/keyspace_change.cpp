@@ -214,7 +214,8 @@ std::string change(epoch& next, const add_keyspace& x) {
   if (auto* k = find(all, x.what.name)) {
     if (k->closes_for_good)
       return still_closing(*k);
-    if (x.replaces && !k->is_linearizable() && !k->is_cache())
+    // The partitions of a read-only keyspace need not be closed first.
+    if (x.replaces && !k->is_cache() && (k->read_only || !k->is_linearizable()))
       discard_data(*k, x.what.emptied_us, true);
     if (!k->removed)
       return "keyspace " + x.what.name + " already exists; use another name";
