@@ -1,6 +1,7 @@
 // covey restore --table: one DynamoDB table, beside the live ones.
 
 #include "covey/client/archive/archive_commands.hpp"
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/archive/chosen_table.hpp"
 #include "covey/client/archive/live_tables.hpp"
 #include "covey/client/archive/restore_target.hpp"
@@ -66,8 +67,11 @@ int run_table_restore(const restore_arguments& opts, client& kv) {
   const auto& newest = from.chain.back();
   auto time_ms = from.time_ms;
   auto status = checked_reply(kv.describe(opts.request));
+  // A table backup has no description, but its archiver has stored one.
+  auto is_table_backup = newest.id.rfind(table_backups_folder, 0) == 0;
   if (!opts.choice.is_data_only)
-    check_protection(opts, kv, newest);
+    check_protection(opts, kv,
+                     is_table_backup ? owner_of_points(location) : newest);
   auto for_keyspace = opts;
   for_keyspace.as.clear();
   const auto* here = find_keyspace(status, from.keyspace);

@@ -199,6 +199,30 @@ class RestoredAccessTest(ArchiveCase, PresetCase):
         self.done(rebuilt.covey("restore", bare))
         self.assertEqual(self.read_card(rebuilt, "app"), b"4111")
 
+    def test_a_table_backup_is_refused_while_the_cluster_is_open(self):
+        primary = self.start_primary()
+        tables = dynamodb.Connection(dynamodb.port_of(primary["n1"]), self.tls("admin"))
+        self.addCleanup(tables.close)
+        tables.call(
+            "CreateTable",
+            TableName="cards",
+            KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+            AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
+            BillingMode="PAY_PER_REQUEST",
+        )
+        self.start_archiver(primary)
+        tables.call("CreateBackup", TableName="cards", BackupName="first")
+        (manifest,) = wait_until(
+            lambda: [*self.location.glob("tables/*/manifest.json")], WAIT_SECONDS, "the backup"
+        )
+        self.done(self.apply_users(primary, PASSWORD))
+        self.archived_time(primary)
+        restore = "restore", self.location, "--table", "cards"
+        restore += "--at", manifest.parent.relative_to(self.location)
+        rebuilt = self.start_empty()
+        self.refused(rebuilt.covey(*restore), REJECTED, "access control is off")
+        self.done(rebuilt.covey(*restore, "--data-only"))
+
     def test_a_restore_that_fails_halfway_leaves_the_cluster_closed(self):
         primary = self.start_primary()
         self.done(self.apply_users(primary, PASSWORD))
