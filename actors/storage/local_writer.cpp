@@ -97,6 +97,10 @@ struct local_writer::put_attempt {
   bool keeps_siblings() const {
     return at.keyspace.policy == core::conflict_policy::siblings;
   }
+  bool is_blind_delete() const {
+    return body.tombstone && body.seen.empty() && !body.replaces
+           && keeps_siblings();
+  }
   /// The client's context, plus siblings that are dead at `now_ms` or that have
   /// the same value.
   void find_replaced(const core::record& record, uint64_t now_ms,
@@ -213,6 +217,14 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
       && std::count_if(record.siblings.begin(), record.siblings.end(), survives)
            >= static_cast<ptrdiff_t>(config.max_siblings))
     return out.reject(refusal(at.op.id, errc::too_many_siblings));
+  if (attempt.is_blind_delete()
+      && std::any_of(record.siblings.begin(), record.siblings.end(),
+                     [&](const core::sibling& x) {
+                       return !x.tombstone && survives(x);
+                     }))
+    return out.reject(refusal(
+      at.op.id, errc::bad_context,
+      "the key has a value, and a delete without a context would leave it"));
   auto& fresh = change.fresh = {};
   fresh.id
     = body.parked ? metadata_.hints.parking_dot() : metadata_.identity.next();

@@ -93,7 +93,6 @@ void load::put(one_client& c, const std::string& key, bool remove) {
   simulation::put_event event;
   event.key = key;
   event.value = "v" + std::to_string(++writes_);
-  event.tombstone = remove;
   client::request_options how;
   how.timeout = config_.timeout;
   if (!config_.data_centre.empty())
@@ -104,6 +103,9 @@ void load::put(one_client& c, const std::string& key, bool remove) {
     event.replaces = mine.values;
     how.context = mine.context;
   }
+  // A delete without a context is refused if the key has a value.
+  remove = remove && !how.context.empty();
+  event.tombstone = remove;
   event.invoked_us = now_us();
   auto replaces = event.replaces;
   auto value = event.value;

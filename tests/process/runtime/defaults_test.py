@@ -31,7 +31,7 @@ class SingleNodeTest(ProcessTest):
 
     def start(self, **flags):
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        node = FlagsNode("n1", 7101, home)
+        node = self.node = FlagsNode("n1", 7101, home)
         node.knobs = {"node.data-directory": node.data} | flags
         node.start()
         self.addCleanup(node.terminate)
@@ -89,6 +89,34 @@ class SingleNodeTest(ProcessTest):
         self.refused(self.covey("delete", "cart", "--context", "AQID"), REJECTED, "versions")
         self.assertIn("use WATCH", self.connect().run(["COVEY.PUT", "cart", "plums", ""]))
         self.assertEqual(self.done(self.covey("get", "cart")).strip(), b"pears")
+
+    def test_a_delete_of_siblings_needs_a_context(self):
+        self.start(**{"keyspaces.default.policy": "siblings"})
+        client = self.connect()
+        client.run(["SET", "k", "v"])
+        self.assertIn("without a context", client.run(["COVEY.DEL", "k", ""]))
+        self.done(self.covey("delete", "k", "missing"))
+        self.assertEqual(self.done(self.covey("count")), b"0\n")
+
+    def test_a_restore_brings_back_siblings(self):
+        self.start(**{"keyspaces.default.policy": "siblings"})
+        for value in "ab":
+            self.done(self.covey("put", "cart", value))
+        backups = self.enterClassContext(tempfile.TemporaryDirectory())
+        self.done(self.covey("backup", backups))
+        self.doCleanups()
+        self.start()
+        self.done(self.covey("set", "kept", "v"))
+        self.refused(self.covey("restore", backups), REJECTED, "not empty", "--as default")
+        self.assertEqual(self.policies(), {"default": "linearizable"})
+        self.done(self.covey("delete", "kept"))
+        self.done(self.covey("restore", backups))
+        for _ in range(2):
+            self.assertEqual(self.policies(), {"default": "siblings"})
+            self.assertEqual(len(self.done(self.covey("export")).splitlines()), 2)
+            self.node.terminate()
+            self.node.start()
+            wait_until(lambda: self.covey("count").code == 0, SECONDS, "the node serves")
 
     def test_a_job_is_moved_or_popped_but_not_both(self):
         self.start(preset="redis")
