@@ -19,23 +19,29 @@ void item_sources::port_history::set_avoided(bool is_avoided,
     avoided.push_back({next_version});
   else
     avoided.back().end = next_version;
-  if (avoided.size() > max_avoided_periods) {
-    avoided[1].first = avoided[0].first;
-    avoided.erase(avoided.begin());
-  }
+  limit_periods();
+}
+
+void item_sources::port_history::end_idleness(uint64_t next_version) {
+  is_idle = false;
+  avoided.insert(avoided.end() - 1, {stored_end, next_version});
+  limit_periods();
+}
+
+void item_sources::port_history::limit_periods() {
+  if (avoided.size() <= max_avoided_periods)
+    return;
+  avoided[1] = {std::min(avoided[0].first, avoided[1].first),
+                std::max(avoided[0].end, avoided[1].end)};
+  avoided.erase(avoided.begin());
 }
 
 bool item_sources::port_history::was_avoided(uint64_t version) const {
-  return std::any_of(avoided.begin(), avoided.end(),
-                     [version](const period& x) {
-                       return x.first <= version && version < x.end;
-                     });
-}
-
-item_sources::port_history& item_sources::history_of(item_source port) {
-  if (port >= ports_.size())
-    ports_.resize(port + 1);
-  return ports_[port];
+  return (is_idle && version >= stored_end)
+         || std::any_of(avoided.begin(), avoided.end(),
+                        [version](const period& x) {
+                          return x.first <= version && version < x.end;
+                        });
 }
 
 bool item_sources::update(item_source port, const port_status& status,
@@ -51,6 +57,7 @@ bool item_sources::update(item_source port, const port_status& status,
     x.avoided = ports_[status.predecessor].avoided;
   x.status = status;
   x.set_avoided(status.is_avoided, next_version);
+  x.is_idle = x.is_idle || status.idlings != old.idlings;
   if (status.restarts != old.restarts)
     x.min_own_version = next_version;
   if (status.is_returning)
@@ -75,19 +82,16 @@ bool item_sources::is_hidden(item_source source, uint64_t version,
              && ports_[reader].was_avoided(version));
 }
 
-void item_sources::count(item_source source, uint64_t version, int sign) {
-  if (source != 0 && !is_dropped(source, version))
-    history_of(source).items += static_cast<uint64_t>(sign);
-}
-
 void item_sources::reset_counts() {
   for (auto& x : ports_)
     x.items = 0;
 }
 
 void item_sources::add_share(item_source port, port_share& total) const {
-  for (size_t i = 0; i < ports_.size(); ++i)
+  for (size_t i = 0; i < ports_.size(); ++i) {
     (i == port ? total.own : total.others) += ports_[i].items;
+    (i == port ? total.own_stores : total.other_stores) += ports_[i].stores;
+  }
 }
 
 } // namespace covey::core

@@ -30,6 +30,9 @@ struct port_status {
   /// Increases when the port's clients must no longer get the items that were
   /// stored through other ports while it `is_avoided`.
   uint32_t returns = 0;
+  /// Increases when the port is found idle. It then counts as avoided from the
+  /// last item that it has stored up to the next.
+  uint32_t idlings = 0;
   /// Clients may be sending the port's keys to other ports.
   bool is_avoided = true;
   /// The port has only just returned, so clients may still be skipping writes
@@ -43,6 +46,9 @@ struct port_status {
 struct port_share {
   uint64_t own = 0;
   uint64_t others = 0;
+  /// Also with the items that are gone.
+  uint64_t own_stores = 0;
+  uint64_t other_stores = 0;
 };
 
 /// Applies the status of each port to the items of one `item_log`. It uses the
@@ -63,7 +69,18 @@ public:
                  item_source reader) const;
 
   /// `sign` is 1 for an item that is added, and -1 for one that is removed.
-  void count(item_source source, uint64_t version, int sign);
+  void count(item_source source, uint64_t version, int sign) {
+    if (source == 0 || is_dropped(source, version))
+      return;
+    auto& x = history_of(source);
+    x.items += static_cast<uint64_t>(sign);
+    if (version < x.stored_end)
+      return;
+    if (x.is_idle)
+      x.end_idleness(version);
+    x.stored_end = version + 1;
+    ++x.stores;
+  }
   void reset_counts();
   /// Adds this log's items to `total`.
   void add_share(item_source port, port_share& total) const;
@@ -84,16 +101,26 @@ private:
     /// Other ports' items with lower versions are hidden from its clients, if
     /// they are from a period in which it was `avoided`.
     uint64_t returned_at = 0;
-    /// In order. A port is avoided until it is first seen.
+    /// The last one is the newest. A port is avoided until it is first seen.
     std::vector<period> avoided = std::vector<period>(1);
     /// Without dropped ones.
     uint64_t items = 0;
+    uint64_t stores = 0;
+    /// The version after that of its last item.
+    uint64_t stored_end = 0;
+    bool is_idle = false;
 
+    void end_idleness(uint64_t next_version);
+    void limit_periods();
     void set_avoided(bool is_avoided, uint64_t next_version);
     bool was_avoided(uint64_t version) const;
   };
 
-  port_history& history_of(item_source port);
+  port_history& history_of(item_source port) {
+    if (port >= ports_.size())
+      ports_.resize(port + 1);
+    return ports_[port];
+  }
 
   /// By source.
   std::vector<port_history> ports_;

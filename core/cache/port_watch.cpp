@@ -17,6 +17,9 @@ constexpr uint64_t max_port_watch_step_us = 500'000;
 /// With a list of three nodes, so many items all take the same port in one of
 /// 6,561 cases.
 constexpr uint64_t min_items_of_only_address = 8;
+/// With a list of three nodes, so many stores all avoid one port in one of
+/// 430,000 cases.
+constexpr uint64_t min_stores_of_idleness = 32;
 
 } // namespace
 
@@ -44,8 +47,12 @@ void port_watch::admit(member_index m, const std::string& name,
   port next;
   next.name = name;
   // The counters only grow.
-  next.status = {x.status.occupant + (x.name.empty() ? 0U : 1U), 0,
-                 x.status.drops, x.status.restarts, x.status.returns};
+  next.status = {x.status.occupant + (x.name.empty() ? 0U : 1U),
+                 0,
+                 x.status.drops,
+                 x.status.restarts,
+                 x.status.returns,
+                 x.status.idlings};
   for (member_index other = 0; other < ports_.size(); ++other)
     if (ports_[other].name == name && !is_first_epoch)
       next.status.predecessor = source_of(other);
@@ -85,6 +92,28 @@ void port_watch::lose(member_index m, uint64_t now_us,
     set(m, &port_status::is_hidden, !is_only_address(m, share_of));
 }
 
+void port_watch::check_idleness(member_index m, uint64_t now_us,
+                                const port_share& share) {
+  auto& x = ports_[m];
+  auto last = std::exchange(x.share, share);
+  // The counts start again when a cache is resized.
+  if (share.own_stores != last.own_stores
+      || share.other_stores < last.other_stores || x.status.is_avoided) {
+    x.bypassing_stores = 0;
+    x.is_idle = false;
+    return;
+  }
+  if (x.bypassing_stores < min_stores_of_idleness)
+    x.bypassed_us = now_us;
+  x.bypassing_stores += share.other_stores - last.other_stores;
+  // One burst of stores proves nothing: it may have used few connections.
+  if (share.other_stores > last.other_stores
+      && now_us >= x.bypassed_us + idle_us && !std::exchange(x.is_idle, true)) {
+    ++x.status.idlings;
+    changed_.push_back(source_of(m));
+  }
+}
+
 void port_watch::advance(const epoch& current, uint64_t now_us,
                          const std::function<bool(member_index)>& is_linked,
                          const share_counter& share_of) {
@@ -110,6 +139,8 @@ void port_watch::advance(const epoch& current, uint64_t now_us,
     set(m, &port_status::is_avoided, now_us < x.avoided_until_us);
     set(m, &port_status::is_returning, now_us < x.returning_until_us);
   }
+  auto m = static_cast<member_index>(turn_++ % ports_.size());
+  check_idleness(m, now_us, share_of(source_of(m)));
 }
 
 bool port_watch::hear(const port_report& report, uint64_t now_us,

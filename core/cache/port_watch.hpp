@@ -36,8 +36,12 @@ public:
   static constexpr uint64_t avoidance_us = 90'000'000;
   /// After a failure, they skip a server's commands for up to this long.
   static constexpr uint64_t skipping_us = 2'000'000;
+  /// A port that stores nothing for this long, while others keep storing,
+  /// is missing from the clients' lists, or they have not added it yet.
+  static constexpr uint64_t idle_us = 10'000'000;
 
-  /// Counts this node's items. It is called only when a port fails.
+  /// Counts this node's items. `advance` calls it for one port, and for those
+  /// that fail.
   using share_counter = std::function<port_share(item_source)>;
 
   /// Call it several times a second.
@@ -76,6 +80,13 @@ private:
     uint64_t heard_us = 0;
     uint64_t avoided_until_us = 0;
     uint64_t returning_until_us = 0;
+    /// At the last check for idleness.
+    port_share share;
+    /// The stores of other ports since its own last one.
+    uint64_t bypassing_stores = 0;
+    /// When they became many.
+    uint64_t bypassed_us = 0;
+    bool is_idle = false;
   };
 
   /// Gives the index `m` to the member of that name.
@@ -83,6 +94,7 @@ private:
   void see(member_index m);
   void suspect(member_index m, uint64_t now_us);
   void lose(member_index m, uint64_t now_us, const share_counter& share_of);
+  void check_idleness(member_index m, uint64_t now_us, const port_share& share);
   /// Whether so many items came through the port that its clients cannot be
   /// dividing their keys among a list of nodes.
   bool is_only_address(member_index m, const share_counter& share_of) const;
@@ -93,6 +105,8 @@ private:
   std::vector<port> ports_;
   std::vector<item_source> changed_;
   uint64_t advanced_us_ = 0;
+  /// Selects the port that `advance` checks for idleness.
+  size_t turn_ = 0;
 };
 
 } // namespace covey::core

@@ -305,6 +305,32 @@ CAF_TEST(other ports keep serving the items of the only port in use) {
   CAF_CHECK_EQUAL(x.hits(1), 90);
 }
 
+CAF_TEST(
+  a port that joins the list late misses the earlier items after a restart) {
+  for (uint64_t seconds : {2, 20}) {
+    owner x{3};
+    for (auto i = seconds; i > 0; --i) {
+      x.fill(2);
+      x.wait(1);
+    }
+    x.write(2, "first", "x");
+    x.write(0, "0", "stored after the list has grown");
+    CAF_CHECK_EQUAL(x.hits(2), 90);
+    x.interrupt(2, state::crashed);
+    CAF_CHECK_EQUAL(x.hits(2), seconds == 20 ? 1 : 90);
+    CAF_CHECK_EQUAL(x.hits(0), 90);
+  }
+}
+
+CAF_TEST(one burst of stores makes no port idle) {
+  owner x{3};
+  x.wait(1);
+  x.fill(2);
+  x.wait(60);
+  x.interrupt(2, state::crashed);
+  CAF_CHECK_EQUAL(x.hits(2), 90);
+}
+
 CAF_TEST(a new member misses nothing unless it replaces one) {
   owner x{3};
   x.fill(2);

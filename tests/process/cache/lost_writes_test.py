@@ -2,6 +2,7 @@
 
 import contextlib
 import shutil
+import time
 import unittest
 from typing import Any
 from collections.abc import Iterable
@@ -49,6 +50,23 @@ class ListedNodesTest(unittest.TestCase):
                 self.assertEqual(hits(failing, keys_of("instead")), 0)
                 self.assertGreater(hits(other, keys_of("instead")), 0)
                 self.assertGreater(hits(other, keys_of(str(other))), 0)
+
+    def test_a_node_that_was_added_to_the_list_misses_the_earlier_items(self) -> None:
+        with covey_nodes() as servers:
+            first, second, added = servers.ports
+            store(first, keys_of("first", 150))
+            # The list must have lacked the node for 10 s.
+            for i in range(30):
+                store(second, keys_of(f"second{i}"))
+                time.sleep(0.5)
+            store(added, keys_of("added"))
+            self.assertEqual(hits(added, keys_of("first", 150)), 150)
+            inject, heal = injectors.restart(servers.nodes[2])
+            inject()
+            heal()
+            wait_for_return(servers)
+            self.assertEqual(hits(added, keys_of("first", 150)), 0)
+            self.assertGreater(hits(second, keys_of("first", 150)), 0)
 
     def test_a_port_that_has_closed_its_connections_counts_as_restarted(self) -> None:
         with covey_nodes() as servers:
