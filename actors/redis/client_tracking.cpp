@@ -77,10 +77,9 @@ void client_tracking::note_keys(const redis_client& client,
   auto& state = clients_.at(client.id);
   const auto& options = state.options;
   auto may_cache = options.opts_in ? state.has_exception : !state.has_exception;
-  // A tracked read delays invalidations until its reply, so it must not block.
   auto reads = may_cache && (!spec.writes || spec.has(flag::script))
-               && !may_block(spec, request.arguments)
                && !spec.has(flag::watches);
+  auto blocks = may_block(spec, request.arguments);
   auto is_reported = has_leaders(host_, host_.keyspace_id_of(database));
   std::set<uint64_t> affected;
   // The client must not read its old value after the reply to its write.
@@ -94,6 +93,11 @@ void client_tracking::note_keys(const redis_client& client,
   spec.for_each_key(request.arguments, [&](std::string_view key) {
     if (!reads)
       return;
+    if (blocks) {
+      state.blocking_read.awaited_end = number + 1;
+      state.blocking_read.keys.emplace_back(key);
+      return;
+    }
     state.has_keys = true;
     state.reads_end = number + 1;
     if (!is_reported) {
@@ -140,6 +144,11 @@ void client_tracking::mark_stale(uint64_t client,
 
 void client_tracking::release(uint64_t client) {
   auto* state = find(client);
+  if (state != nullptr && !state->blocking_read.keys.empty()
+      && host_.sessions().at(client)->has_answered(
+        state->blocking_read.awaited_end))
+    for (const auto& key : std::exchange(state->blocking_read.keys, {}))
+      mark_stale(client, key);
   while (state != nullptr && !state->waiting.empty()
          && host_.sessions().at(client)->has_answered(
            state->waiting.front().awaited_end)) {

@@ -43,6 +43,9 @@ public:
     uint64_t reads_end = 0;
     std::deque<invalidation> waiting{};
     size_t waiting_keys = 0;
+    /// Tracking a read that blocks would delay all other invalidations, so its
+    /// keys are invalidated right after its reply.
+    invalidation blocking_read{};
   };
 
   client_tracking(redis_host& host, size_t table_bytes);

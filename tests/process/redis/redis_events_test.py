@@ -156,6 +156,16 @@ class TrackingTest(EventsCase):
         self.client().xadd("log", {"a": 2})
         self.expect_invalidation(reader, "log")
 
+    def test_a_blocking_read_delays_no_invalidation_and_is_not_cached(self) -> None:
+        reader = self.tracker("n2")
+        self.fetch(reader, "beside")
+        reader.send("XREAD BLOCK 0 STREAMS queue 0".split())
+        self.client().set("beside", 2)
+        self.expect_invalidation(reader, "beside")
+        self.client().xadd("queue", {"a": 2})
+        self.assertIn("queue", str(reader.read()))
+        self.expect_invalidation(reader, "queue")
+
     def test_tracking_cannot_start_in_a_transaction(self) -> None:
         client = self.open("n1", "MULTI", "CLIENT TRACKING ON")
         self.assertIn("send them before MULTI", str(client.run(["EXEC"])))
