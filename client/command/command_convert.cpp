@@ -4,12 +4,12 @@
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/record_scan.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/common/ask_members.hpp"
 #include "covey/client/common/interrupt.hpp"
 #include "covey/client/common/keyspace_list.hpp"
-#include "covey/client/common/polling.hpp"
+#include "covey/client/common/member_wait.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/leaderless/records/record.hpp"
@@ -17,15 +17,10 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <thread>
 
 namespace covey::client {
 
 namespace {
-
-/// Lets admitted writes finish, and the nodes update their counts of hints.
-constexpr auto settle_time = std::chrono::milliseconds{1500};
-constexpr auto survey_interval = std::chrono::milliseconds{250};
 
 bool has_several_values(const backup_row& row) {
   auto record = core::decode_record(row.record);
@@ -36,13 +31,6 @@ bool has_several_values(const backup_row& row) {
                                    && !has_expired(x.expires_at_ms);
                           })
               > 1;
-}
-
-bool has_no_hints(const wire::StatusReply& x) {
-  return std::none_of(x.statistics().begin(), x.statistics().end(),
-                      [](const wire::Statistic& s) {
-                        return s.name() == "hints.pending" && s.value() > 0;
-                      });
 }
 
 /// The new keyspace has the source's settings, except for those that `given`
@@ -121,7 +109,6 @@ public:
   int run();
 
 private:
-  using member_test = std::function<bool(const wire::StatusReply&)>;
   /// Returns false to end the scan.
   using row_consumer = std::function<bool(backup_row&)>;
 
@@ -136,8 +123,7 @@ private:
   void summarize() const;
 
   bool change(const wire::KeyspaceRequest& request);
-  /// Until each member has passed the test once. All must respond.
-  bool wait_for_members(const member_test& test);
+  bool wait_for_members(const std::function<void(const member_wait&)>& wait);
   bool scan(const wire::KeyspaceStatus& keyspace, const row_consumer& consume);
   static void announce(const std::string& step);
   bool stop(const std::string& why, int code);
@@ -173,27 +159,14 @@ bool conversion::change(const wire::KeyspaceRequest& request) {
   return code == errc::none || stop(reply.text(), exit_code(code));
 }
 
-bool conversion::wait_for_members(const member_test& test) {
-  std::vector<node_address> waiting;
-  for (const auto& member : status_.members())
-    waiting.push_back(
-      parse_node_address(member.address()).value_or(node_address{}));
-  for (poll_schedule polls{survey_interval}; polls.next();) {
-    auto replies = ask_members(waiting, opts_, opts_.request.timeout);
-    std::vector<node_address> rest;
-    for (size_t i = 0; i < replies.size(); ++i) {
-      if (replies[i].code() != 0)
-        return stop("all members must be up, but " + to_string(waiting[i])
-                      + " does not respond: " + replies[i].text(),
-                    exits::unavailable);
-      if (!test(replies[i]))
-        rest.push_back(waiting[i]);
-    }
-    waiting = std::move(rest);
-    if (waiting.empty())
-      return true;
+bool conversion::wait_for_members(
+  const std::function<void(const member_wait&)>& wait) {
+  try {
+    wait({status_, opts_, opts_.request.timeout});
+    return true;
+  } catch (const tool_error& error) {
+    return stop(error.what(), error.exit_code());
   }
-  return stop("interrupted", exits::unavailable);
 }
 
 bool conversion::scan(const wire::KeyspaceStatus& keyspace,
@@ -240,8 +213,10 @@ bool conversion::check_source() {
                     "keyspace instead",
                 exits::rejected);
   source_ = *found;
-  return wait_for_members([](const wire::StatusReply&) {
-    return true;
+  return wait_for_members([](const member_wait& members) {
+    members.until([](const wire::StatusReply&) {
+      return true;
+    });
   });
 }
 
@@ -298,16 +273,9 @@ bool conversion::pause_writes() {
     if (!change(request))
       return false;
   }
-  if (!wait_for_members([&](const wire::StatusReply& x) {
-        const auto* ks = find_keyspace(x, opts_.source);
-        return ks != nullptr && ks->read_only();
-      }))
-    return false;
-  std::this_thread::sleep_for(settle_time);
-  if (is_linearizable(source_))
-    return true;
-  announce("waiting for hints to be replayed");
-  return wait_for_members(has_no_hints);
+  return wait_for_members([this](const member_wait& members) {
+    members.until_settled(source_);
+  });
 }
 
 bool conversion::check_siblings() {
@@ -335,11 +303,14 @@ bool conversion::create_target() {
   if (!target_.name().empty())
     return true;
   announce("creating " + target_name_);
-  return change(creation_) && wait_for_members([&](const wire::StatusReply& x) {
-           const auto* ks = find_keyspace(x, target_name_);
-           if (ks != nullptr)
-             target_ = *ks;
-           return ks != nullptr;
+  auto has_target = [this](const wire::StatusReply& x) {
+    const auto* ks = find_keyspace(x, target_name_);
+    if (ks != nullptr)
+      target_ = *ks;
+    return ks != nullptr;
+  };
+  return change(creation_) && wait_for_members([&](const member_wait& members) {
+           members.until(has_target);
          });
 }
 

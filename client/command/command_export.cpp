@@ -2,8 +2,11 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/common/json_lines.hpp"
+#include "covey/client/common/keyspace_status.hpp"
+#include "covey/client/common/member_wait.hpp"
 #include "covey/client/common/progress_line.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/import/rdb_export.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 #include "covey/scanner.hpp"
@@ -97,9 +100,26 @@ int export_run::run() {
   return exits::done;
 }
 
+/// An export of a read-only keyspace at ALL is complete, so that the keyspace
+/// can be removed afterwards.
+void await_acknowledged_writes(const options& opts, client& kv) {
+  if (opts.request.level.level != core::consistency_level::all)
+    return;
+  auto status = checked_reply(kv.describe(opts.request));
+  const auto* ks = find_keyspace(status, opts.request.keyspace);
+  if (ks != nullptr && ks->read_only() && !is_linearizable(*ks)
+      && !is_cache(*ks))
+    member_wait{status, opts, opts.request.timeout}.until_settled(*ks);
+}
+
 } // namespace
 
 int run_export(const options& opts, client& kv) {
+  try {
+    await_acknowledged_writes(opts, kv);
+  } catch (const tool_error& error) {
+    return report_failure("export", error);
+  }
   if (!opts.file.empty())
     return export_rdb(opts.file, opts.request, kv);
   return export_run{opts, kv}.run();

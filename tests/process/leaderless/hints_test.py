@@ -145,6 +145,27 @@ class QuorumTest(ProcessTest):
         self.assertEqual((told["acked"], told["needed"]), (2, 2))
         self.refused(self.put(cluster, "k", "--strict", via=asked), 3, "QUORUM")
 
+    def test_an_export_of_a_read_only_keyspace_waits_for_hints(self):
+        cluster = self.start_cluster(4, keyspaces={"default": {"replication": 1}})
+        where = json.loads(self.done(cluster.covey("ring", "k", "--json")))
+        home, holder = where["homes"][0], where["fallbacks"][0]
+        cluster[home].kill()
+        wait_until(lambda: home not in (cluster.members_up(holder) or {home}), 60, "it is down")
+        self.assertFalse(json.loads(self.done(self.put(cluster, "k", via=holder)))["homes"])
+        self.done(cluster.covey("keyspace", "alter", "default", "--read-only", "on", via=holder))
+        export = "--consistency", "ALL", "--timeout-ms", "3000", "export"
+        cluster[holder].kill()
+        cluster[home].start()
+        wait_until(lambda: cluster.status(home), 60, "the home is back")
+        wait_until(
+            lambda: "all members must be up" in cluster.covey(*export, via=home).err,
+            60,
+            "the export is refused",
+        )
+        cluster[holder].start()
+        cluster.wait_until_whole()
+        self.assertEqual(json.loads(self.done(cluster.covey(*export, via=home)))["key"], "k")
+
     def test_with_no_home_left_a_sloppy_put_is_parked_and_handed_over(self):
         cluster = self.start_cluster(5, keyspaces={"default": {"replication": 3}})
         where = json.loads(self.done(cluster.covey("ring", "k", "--json")))
