@@ -405,9 +405,11 @@ void admin_state::reply_with_moves(Reply reply, const core::move_counts& moves,
 
 template <class Reply>
 void admin_state::reply_once_adopted(Reply reply, promise<Reply> to,
-                                     std::shared_ptr<void> connection) {
-  auto is_adopted = [this, number = reply.epoch_number()] {
-    return adopted_by_live_members(number, cluster());
+                                     std::shared_ptr<void> connection,
+                                     uint64_t emptied_us) {
+  auto is_adopted = [this, number = reply.epoch_number(), emptied_us] {
+    return adopted_by_live_members(number, cluster())
+           && is_cutoff_safe(emptied_us, cluster());
   };
   auto deliver = [this, result = std::move(reply), to = std::move(to),
                   connection = std::move(connection)]() mutable {
@@ -583,7 +585,10 @@ void admin_state::propose_keyspace_change(
         && (effect == keyspace_effect::empties
             || effect == keyspace_effect::changes_admission)) {
       // Writes sent after the reply must survive, whichever node gets them.
-      reply_once_adopted(std::move(reply), to);
+      auto has_cutoff = effect == keyspace_effect::empties && ks != nullptr
+                        && !ks->is_linearizable();
+      reply_once_adopted(std::move(reply), to, nullptr,
+                         has_cutoff ? ks->emptied_us : 0);
       return;
     }
     std::optional<core::move_counts> moves;

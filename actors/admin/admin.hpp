@@ -105,10 +105,12 @@ private:
   void reply_with_moves(Reply reply, const core::move_counts& moves,
                         const epoch_ptr& epoch, promise<Reply> to);
   /// Waits until all live members have adopted the reply's epoch, and keeps
-  /// `connection` until the client has had time to read the reply.
+  /// `connection` until the client has had time to read the reply. It also
+  /// waits until the cutoff `emptied_us` endangers no later write.
   template <class Reply>
   void reply_once_adopted(Reply reply, promise<Reply> to,
-                          std::shared_ptr<void> connection = nullptr);
+                          std::shared_ptr<void> connection = nullptr,
+                          uint64_t emptied_us = 0);
 
   promise<wire::RepairReply> repair(const wire::RepairRequest& in);
 

@@ -156,6 +156,14 @@ replication_moves(const core::epoch& epoch, const std::string& keyspace) {
   return std::nullopt;
 }
 
+bool is_cutoff_safe(uint64_t emptied_us, const cluster_snapshot& cluster) {
+  for (core::member_index m = 0; m < cluster.view.members(); ++m)
+    if (core::holds_slots(cluster.view.at(m)) && m != cluster.node.self
+        && cluster.liveness.state_of(m) == core::health::down)
+      return cluster.node.date_us() > emptied_us + normal_clock_skew_us;
+  return true;
+}
+
 bool adopted_by_live_members(uint64_t epoch_number,
                              const cluster_snapshot& cluster) {
   for (core::member_index m = 0; m < cluster.view.members(); ++m)

@@ -44,6 +44,10 @@ std::optional<core::move_counts> replication_moves(const core::epoch& epoch,
 bool adopted_by_live_members(uint64_t epoch_number,
                              const cluster_snapshot& cluster);
 
+/// A member that is down may still take writes, and has not heard of the
+/// cutoff. Returns whether such writes are later than `emptied_us` by now.
+bool is_cutoff_safe(uint64_t emptied_us, const cluster_snapshot& cluster);
+
 /// The keeper replies to a change before the view of its epoch is built.
 bool awaits_view(const cluster_snapshot& cluster);
 
