@@ -5,6 +5,8 @@
 #include "covey/client/common/table.hpp"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 
 namespace covey::client {
 
@@ -32,25 +34,27 @@ uint64_t seconds_since_saved(const wire::StatusReply& status,
 } // namespace
 
 std::string possible_loss_text(const wire::StatusReply& status) {
-  std::string result;
-  auto has_backup = false;
+  // The keyspaces' names, by the seconds since their last backup, if any.
+  std::map<std::optional<uint64_t>, std::string> groups;
   for (const auto& x : status.keyspaces()) {
     if (is_cache(x))
       continue;
-    auto time_ms = saved_up_to_ms(status, x);
-    has_backup = has_backup || time_ms != 0;
-    result += "backup: " + x.name() + " could lose "
-              + (time_ms == 0
-                   ? "all its data"
-                   : "the writes of the last "
-                       + show_seconds(seconds_since_saved(status, time_ms)))
-              + '\n';
+    std::optional<uint64_t> seconds;
+    if (auto time_ms = saved_up_to_ms(status, x); time_ms != 0)
+      seconds = seconds_since_saved(status, time_ms);
+    auto& names = groups[seconds];
+    names += (names.empty() ? "" : ", ") + x.name();
   }
-  if (result.empty())
-    return {};
-  return has_backup ? '\n' + result
-                    : "\nbackup: none is recorded, so each keyspace could lose "
-                      "all its data\n";
+  if (groups.size() == 1 && !groups.begin()->first)
+    return "\nbackup: none is recorded, so each keyspace could lose all its "
+           "data\n";
+  std::string result = groups.empty() ? "" : "\n";
+  for (const auto& [seconds, names] : groups)
+    result += "backup: " + names + " could lose "
+              + (seconds ? "the writes of the last " + show_seconds(*seconds)
+                         : "all its data")
+              + '\n';
+  return result;
 }
 
 nlohmann::ordered_json possible_loss_json(const wire::StatusReply& status) {

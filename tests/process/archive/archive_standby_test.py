@@ -131,7 +131,7 @@ class StandbyTest(ArchiveCase):
             return 0 < times["carts"] < times["default"] - 9
 
         wait_until(is_behind, WAIT_SECONDS, "only the linearizable keyspace is current")
-        self.assertIn(b"carts could lose the writes of the last", cluster.covey("status").out)
+        self.assertRegex(cluster.covey("status").out, b"carts.* could lose the writes of the last")
         self.refused(self.restore_as(cluster, "x", "--at", "0s", source="carts"), 2, "have a gap")
         self.done(self.restore_as(cluster, "x", "--at", "0s", "--accept-earlier", source="carts"))
 
