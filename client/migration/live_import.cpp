@@ -35,7 +35,7 @@ private:
   /// Names the keys and libraries that differ, and returns their number.
   uint64_t compare();
   void verify();
-  /// Finds the writes that covey has refused in replies that nobody has read.
+  /// Finds the writes that covey has refused in replies that were never read.
   void look_for_unnamed_losses();
   void follow();
   void finish();

@@ -69,7 +69,7 @@ struct import_marker {
   /// A field of a hash may have a held expiry time, so finishing must read all
   /// hashes. Release 0.5.0 cannot read such a marker.
   bool has_held_fields = false;
-  /// covey may have refused a write that nobody has named, because the replies
+  /// covey may have refused a write that was not reported, because the replies
   /// to a batch were lost, or had not been read when the marker was stored.
   /// Release 0.6.0 cannot read such a marker.
   bool has_unread_replies = false;
