@@ -100,6 +100,35 @@ CAF_TEST(a keyspace is emptied at a time that no clock has reached) {
   CAF_CHECK(answered);
 }
 
+CAF_TEST(with a member down the reply waits until the cutoff has passed) {
+  auto in = request();
+  in.set_name("default");
+  in.set_alter(true);
+  in.set_empty(true);
+  auto beliefs = std::make_shared<core::liveness_view>();
+  beliefs->members.resize(node->newest_view()->members());
+  for (auto& m : beliefs->members)
+    m.moving.adopted = 2;
+  beliefs->members.back().state = core::health::down;
+  tell(admin, liveness_atom::value, liveness_ptr{beliefs});
+  auto next = next_view([this](core::epoch& x) {
+    for (auto& ks : x.keyspaces)
+      ks.emptied_us = node->date_us() + 200'000;
+  });
+  keeper->outcome.id = {1, 2};
+  keeper->outcome.made = std::make_shared<core::epoch>(next->epoch());
+  self->request(aut, caf::infinite, in);
+  sched.run();
+  tell(admin, view_atom::value, next);
+  // The member's clock may be behind.
+  now_us += 300'000;
+  tell(admin, tick_atom::value);
+  CAF_CHECK(self->mailbox().empty());
+  now_us += 200'000;
+  tell(admin, tick_atom::value);
+  CAF_CHECK(!self->mailbox().empty());
+}
+
 CAF_TEST(a change that produces no epoch does not reach the keeper) {
   auto in = request();
   in.set_alter(true);

@@ -194,7 +194,7 @@ CAF_TEST(a removal names the keyspaces that lose data) {
   CAF_CHECK(says("part of a transaction"));
 }
 
-CAF_TEST(only a leaderless keyspace is replaced in one epoch) {
+CAF_TEST(only a leaderless or read only keyspace is replaced in one epoch) {
   auto linearizable = make("lww", conflict_policy::linearizable);
   CAF_CHECK(!make_next(now, add_keyspace{linearizable, true}).next);
   linearizable.hash_tags = false;
@@ -203,6 +203,14 @@ CAF_TEST(only a leaderless keyspace is replaced in one epoch) {
   const auto& replaced = *now.find_keyspace("lww");
   CAF_CHECK(replaced.instance != 0 && replaced.emptied_us != 0);
   CAF_CHECK(!make_next(now, add_keyspace{linearizable, true}).next);
+  auto read_only = alter("lww");
+  read_only.read_only = true;
+  decide(read_only);
+  auto leaderless = linearizable;
+  leaderless.policy = conflict_policy::siblings;
+  decide(add_keyspace{leaderless, true});
+  CAF_CHECK_EQUAL(now.find_keyspace("lww")->instance, 0U);
+  CAF_CHECK(!now.find_keyspace("lww")->read_only);
 }
 
 CAF_TEST(staler reads are announced and fresher ones are not ) {
