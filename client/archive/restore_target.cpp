@@ -2,10 +2,12 @@
 
 #include "covey/client/common/keyspace_list.hpp"
 #include "covey/client/common/report.hpp"
+#include "covey/client/common/tool_error.hpp"
 #include "covey/client/common/warnings.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/scanner.hpp"
 
+#include <algorithm>
 #include <thread>
 
 namespace covey::client {
@@ -63,6 +65,27 @@ wire::KeyspaceReply restore_target::add(wire::KeyspaceRequest& request) {
 int stop_restore(const std::string& why, int code) {
   std::fprintf(stderr, "covey: restore: %s.\n", why.c_str());
   return code;
+}
+
+bool restore_target::must_recreate(const backup_keyspace& ks,
+                                   const wire::KeyspaceStatus& here) const {
+  if (!opts_.as.empty() || is_cache(here)
+      || is_linearizable(ks.settings) == is_linearizable(here))
+    return false;
+  if (!is_linearizable(here))
+    return true;
+  // A Redis port loses its atomic commands, so this must be needed, and must
+  // undo no choice of the operator.
+  if (here.has_feed() || (ks.keys == 0 && !opts_.follows && !opts_.promotes))
+    return false;
+  wire::StatusRequest request;
+  request.set_settings(true);
+  auto status = checked_reply(kv_.status(opts_.request, request));
+  return std::any_of(status.settings().begin(), status.settings().end(),
+                     [&here](const auto& x) {
+                       return x.name() == "keyspaces." + here.name() + ".policy"
+                              && x.source() == "derived";
+                     });
 }
 
 int restore_target::make(const backup_keyspace& ks) {
@@ -205,7 +228,8 @@ int restore_target::check(const backup_keyspace& ks,
     return stop_restore(
       "keyspace " + name
         + " has another policy or key order than on the primary: "
-          "remove it from this cluster first",
+          "remove it from this cluster first, or create the cluster with the "
+          "primary's settings",
       exits::rejected);
   if (!can_restore(saved, here))
     return stop_restore("keyspace " + name + mismatch + advice,

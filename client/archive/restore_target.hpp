@@ -29,13 +29,9 @@ public:
 private:
   int make(const backup_keyspace& ks);
   wire::KeyspaceReply add(wire::KeyspaceRequest& request);
-  /// A keyspace of the same name may be just the default of a new cluster. Only
-  /// --as changes a keyspace from linearizable to leaderless, or back.
+  /// A keyspace of the same name may be just the default of a new cluster.
   bool must_recreate(const backup_keyspace& ks,
-                     const wire::KeyspaceStatus& here) const {
-    return opts_.as.empty() && !is_cache(here)
-           && is_linearizable(ks.settings) != is_linearizable(here);
-  }
+                     const wire::KeyspaceStatus& here) const;
   /// Replaces the empty keyspace `here`, and updates `here`.
   int recreate(const backup_keyspace& ks, wire::KeyspaceStatus& here);
   int replace(const wire::KeyspaceStatus& next);

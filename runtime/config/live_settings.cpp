@@ -128,6 +128,17 @@ void live_settings::list(wire::StatusReply& out) const {
     row.set_live(x.is_live);
     row.set_expert(x.is_expert);
   }
+  // A restore may replace a policy that only the Redis port has caused.
+  const auto& config = current_.config;
+  for (const auto& ks : config.listed_keyspaces)
+    if (config.other_first_epoch && ks.is_linearizable()
+        && !config.other_first_epoch->find_keyspace(ks.name)
+              ->is_linearizable()) {
+      auto& row = *out.add_settings();
+      row.set_name("keyspaces." + ks.name + ".policy");
+      row.set_value(core::to_string(ks.policy));
+      row.set_source("derived");
+    }
 }
 
 } // namespace covey::runtime
