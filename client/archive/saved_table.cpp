@@ -1,5 +1,6 @@
 #include "covey/client/archive/saved_table.hpp"
 
+#include "covey/client/archive/backup_source.hpp"
 #include "covey/client/archive/point_chain.hpp"
 #include "covey/client/archive/point_times.hpp"
 #include "covey/client/backup/chain_reader.hpp"
@@ -154,6 +155,8 @@ bool write_table_backup(backup_location& location, const std::string& keyspace,
   manifest.id = folder_of_table_backup(keyspace, backup.id);
   manifest.only = keyspace;
   manifest.point = {};
+  manifest.description.is_protected
+    = owner_of_points(location).description.is_protected;
   manifest.is_checked = false;
   auto& ks = manifest.keyspaces.front();
   beat();

@@ -67,11 +67,13 @@ int run_table_restore(const restore_arguments& opts, client& kv) {
   const auto& newest = from.chain.back();
   auto time_ms = from.time_ms;
   auto status = checked_reply(kv.describe(opts.request));
-  // A table backup has no description, but its archiver has stored one.
-  auto is_table_backup = newest.id.rfind(table_backups_folder, 0) == 0;
-  if (!opts.choice.is_data_only)
-    check_protection(opts, kv,
-                     is_table_backup ? owner_of_points(location) : newest);
+  if (!opts.choice.is_data_only) {
+    check_protection(opts, kv, newest);
+    // Access control may be newer than a table backup, which can last for
+    // years.
+    if (newest.id.rfind(table_backups_folder, 0) == 0)
+      check_protection(opts, kv, owner_of_points(location));
+  }
   auto for_keyspace = opts;
   for_keyspace.as.clear();
   const auto* here = find_keyspace(status, from.keyspace);
