@@ -91,11 +91,13 @@ void client_tracking::note_keys(const redis_client& client,
       }
     });
   spec.for_each_key(request.arguments, [&](std::string_view key) {
-    if (!reads)
+    if (!reads || (blocks && options.is_broadcast))
       return;
     if (blocks) {
-      state.blocking_read.awaited_end = number + 1;
-      state.blocking_read.keys.emplace_back(key);
+      auto& pending = state.blocking_reads;
+      if (pending.empty() || pending.back().awaited_end != number + 1)
+        pending.push_back({number + 1, {}});
+      pending.back().keys.emplace_back(key);
       return;
     }
     state.has_keys = true;
@@ -144,11 +146,13 @@ void client_tracking::mark_stale(uint64_t client,
 
 void client_tracking::release(uint64_t client) {
   auto* state = find(client);
-  if (state != nullptr && !state->blocking_read.keys.empty()
-      && host_.sessions().at(client)->has_answered(
-        state->blocking_read.awaited_end))
-    for (const auto& key : std::exchange(state->blocking_read.keys, {}))
+  while (state != nullptr && !state->blocking_reads.empty()
+         && host_.sessions().at(client)->has_answered(
+           state->blocking_reads.front().awaited_end)) {
+    for (const auto& key : state->blocking_reads.front().keys)
       mark_stale(client, key);
+    state->blocking_reads.pop_front();
+  }
   while (state != nullptr && !state->waiting.empty()
          && host_.sessions().at(client)->has_answered(
            state->waiting.front().awaited_end)) {

@@ -45,7 +45,7 @@ public:
     size_t waiting_keys = 0;
     /// Tracking a read that blocks would delay all other invalidations, so its
     /// keys are invalidated right after its reply.
-    invalidation blocking_read{};
+    std::deque<invalidation> blocking_reads{};
   };
 
   client_tracking(redis_host& host, size_t table_bytes);

@@ -160,6 +160,7 @@ class TrackingTest(EventsCase):
         reader = self.tracker("n2")
         self.fetch(reader, "beside")
         reader.send("XREAD BLOCK 0 STREAMS queue 0".split())
+        reader.send("XREAD BLOCK 0 STREAMS next 0".split())
         self.client().set("beside", 2)
         self.expect_invalidation(reader, "beside")
         self.client().xadd("queue", {"a": 2})
