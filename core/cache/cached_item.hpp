@@ -30,6 +30,7 @@ public:
     : log_(log), key_(key), eras_(valid), context_(context), request_(request) {
     context_.max_value_bytes
       = std::min(context.max_value_bytes, log.max_value_bytes(key.text.size()));
+    log.note_call(request.source);
   }
 
   const item_context& context() const override {

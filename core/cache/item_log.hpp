@@ -80,6 +80,9 @@ public:
   void flush(uint64_t at_ms, uint64_t now_ms);
   /// Applies a change of a port to the items, in constant time.
   void update_port(item_source port, const port_status& status);
+  void note_call(item_source port) {
+    sources_.note_call(port, next_version_);
+  }
   const item_sources& sources() const {
     return sources_;
   }

@@ -24,7 +24,7 @@ void item_sources::port_history::set_avoided(bool is_avoided,
 
 void item_sources::port_history::end_idleness(uint64_t next_version) {
   is_idle = false;
-  avoided.insert(avoided.end() - 1, {stored_end, next_version});
+  avoided.insert(avoided.end() - 1, {used_until, next_version});
   limit_periods();
 }
 
@@ -37,7 +37,7 @@ void item_sources::port_history::limit_periods() {
 }
 
 bool item_sources::port_history::was_avoided(uint64_t version) const {
-  return (is_idle && version >= stored_end)
+  return (is_idle && version >= used_until)
          || std::any_of(avoided.begin(), avoided.end(),
                         [version](const period& x) {
                           return x.first <= version && version < x.end;
@@ -90,7 +90,7 @@ void item_sources::reset_counts() {
 void item_sources::add_share(item_source port, port_share& total) const {
   for (size_t i = 0; i < ports_.size(); ++i) {
     (i == port ? total.own : total.others) += ports_[i].items;
-    (i == port ? total.own_stores : total.other_stores) += ports_[i].stores;
+    (i == port ? total.own_calls : total.other_calls) += ports_[i].calls;
   }
 }
 

@@ -30,8 +30,8 @@ struct port_status {
   /// Increases when the port's clients must no longer get the items that were
   /// stored through other ports while it `is_avoided`.
   uint32_t returns = 0;
-  /// Increases when the port is found idle. It then counts as avoided from the
-  /// last item that it has stored up to the next.
+  /// Increases when the port is found idle. It then counts as avoided from its
+  /// last call up to its next.
   uint32_t idlings = 0;
   /// Clients may be sending the port's keys to other ports.
   bool is_avoided = true;
@@ -46,9 +46,9 @@ struct port_status {
 struct port_share {
   uint64_t own = 0;
   uint64_t others = 0;
-  /// Also with the items that are gone.
-  uint64_t own_stores = 0;
-  uint64_t other_stores = 0;
+  /// The same of all calls on items so far.
+  uint64_t own_calls = 0;
+  uint64_t other_calls = 0;
 };
 
 /// Applies the status of each port to the items of one `item_log`. It uses the
@@ -70,16 +70,17 @@ public:
 
   /// `sign` is 1 for an item that is added, and -1 for one that is removed.
   void count(item_source source, uint64_t version, int sign) {
-    if (source == 0 || is_dropped(source, version))
+    if (source != 0 && !is_dropped(source, version))
+      history_of(source).items += static_cast<uint64_t>(sign);
+  }
+  void note_call(item_source port, uint64_t next_version) {
+    if (port == 0)
       return;
-    auto& x = history_of(source);
-    x.items += static_cast<uint64_t>(sign);
-    if (version < x.stored_end)
-      return;
+    auto& x = history_of(port);
     if (x.is_idle)
-      x.end_idleness(version);
-    x.stored_end = version + 1;
-    ++x.stores;
+      x.end_idleness(next_version);
+    x.used_until = next_version;
+    ++x.calls;
   }
   void reset_counts();
   /// Adds this log's items to `total`.
@@ -105,9 +106,9 @@ private:
     std::vector<period> avoided = std::vector<period>(1);
     /// Without dropped ones.
     uint64_t items = 0;
-    uint64_t stores = 0;
-    /// The version after that of its last item.
-    uint64_t stored_end = 0;
+    uint64_t calls = 0;
+    /// The next version at its last call.
+    uint64_t used_until = 0;
     bool is_idle = false;
 
     void end_idleness(uint64_t next_version);

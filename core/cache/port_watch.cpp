@@ -17,9 +17,9 @@ constexpr uint64_t max_port_watch_step_us = 500'000;
 /// With a list of three nodes, so many items all take the same port in one of
 /// 6,561 cases.
 constexpr uint64_t min_items_of_only_address = 8;
-/// With a list of three nodes, so many stores all avoid one port in one of
+/// With a list of three nodes, so many calls all avoid one port in one of
 /// 430,000 cases.
-constexpr uint64_t min_stores_of_idleness = 32;
+constexpr uint64_t min_calls_of_idleness = 32;
 
 } // namespace
 
@@ -97,18 +97,16 @@ void port_watch::check_idleness(member_index m, uint64_t now_us,
   auto& x = ports_[m];
   auto last = std::exchange(x.share, share);
   // The counts start again when a cache is resized.
-  if (share.own_stores != last.own_stores
-      || share.other_stores < last.other_stores || x.status.is_avoided) {
-    x.bypassing_stores = 0;
+  if (share.own_calls != last.own_calls || share.other_calls < last.other_calls
+      || x.status.is_avoided) {
+    x.bypassing_calls = 0;
     x.is_idle = false;
     return;
   }
-  if (x.bypassing_stores < min_stores_of_idleness)
+  if (x.bypassing_calls < min_calls_of_idleness)
     x.bypassed_us = now_us;
-  x.bypassing_stores += share.other_stores - last.other_stores;
-  // One burst of stores proves nothing: it may have used few connections.
-  if (share.other_stores > last.other_stores
-      && now_us >= x.bypassed_us + idle_us && !std::exchange(x.is_idle, true)) {
+  x.bypassing_calls += share.other_calls - last.other_calls;
+  if (now_us >= x.bypassed_us + idle_us && !std::exchange(x.is_idle, true)) {
     ++x.status.idlings;
     changed_.push_back(source_of(m));
   }

@@ -36,8 +36,8 @@ public:
   static constexpr uint64_t avoidance_us = 90'000'000;
   /// After a failure, they skip a server's commands for up to this long.
   static constexpr uint64_t skipping_us = 2'000'000;
-  /// A port that stores nothing for this long, while others keep storing,
-  /// is missing from the clients' lists, or they have not added it yet.
+  /// A port that has no call for this long, after others have had many, is
+  /// missing from the clients' lists.
   static constexpr uint64_t idle_us = 10'000'000;
 
   /// Counts this node's items. `advance` calls it for one port, and for those
@@ -82,8 +82,8 @@ private:
     uint64_t returning_until_us = 0;
     /// At the last check for idleness.
     port_share share;
-    /// The stores of other ports since its own last one.
-    uint64_t bypassing_stores = 0;
+    /// The calls of other ports since its own last one.
+    uint64_t bypassing_calls = 0;
     /// When they became many.
     uint64_t bypassed_us = 0;
     bool is_idle = false;

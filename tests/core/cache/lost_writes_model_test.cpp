@@ -309,10 +309,9 @@ CAF_TEST(
   a port that joins the list late misses the earlier items after a restart) {
   for (uint64_t seconds : {2, 20}) {
     owner x{3};
-    for (auto i = seconds; i > 0; --i) {
-      x.fill(2);
-      x.wait(1);
-    }
+    x.wait(1);
+    x.fill(2);
+    x.wait(seconds);
     x.write(2, "first", "x");
     x.write(0, "0", "stored after the list has grown");
     CAF_CHECK_EQUAL(x.hits(2), 90);
@@ -322,11 +321,14 @@ CAF_TEST(
   }
 }
 
-CAF_TEST(one burst of stores makes no port idle) {
+CAF_TEST(a port that only reads is not idle) {
   owner x{3};
   x.wait(1);
   x.fill(2);
-  x.wait(60);
+  for (int i = 0; i < 20; ++i) {
+    x.hits(2);
+    x.wait(3);
+  }
   x.interrupt(2, state::crashed);
   CAF_CHECK_EQUAL(x.hits(2), 90);
 }
