@@ -75,7 +75,7 @@ private:
   bool open();
   void read_all(std::string_view head);
   /// Why the keyspace cannot hold this value; empty if it can.
-  std::string type_refusal(std::string_view value);
+  std::string policy_refusal(const record_fields& x);
   void take_line(std::string_view line);
   void take(std::string_view record);
   void reject(const std::string& why, std::string_view record);
@@ -92,8 +92,8 @@ private:
 
   const import_arguments& opts_;
   client& kv_;
-  /// Of the keyspace. Looked up when a value first depends on it.
-  std::optional<bool> is_leaderless_;
+  /// Looked up when a value first depends on the policy.
+  std::optional<wire::KeyspaceStatus> keyspace_;
   import_files files_;
   importer importer_;
   /// Of a file that has not a record in each line.
@@ -177,16 +177,21 @@ void import_run::take_line(std::string_view line) {
               + " is longer than 64 MiB";
 }
 
-std::string import_run::type_refusal(std::string_view value) {
-  auto why = core::leaderless_refusal(value);
-  if (!why.empty() && !is_leaderless_) {
+std::string import_run::policy_refusal(const record_fields& x) {
+  auto why = core::leaderless_refusal(x.value);
+  if (why.empty() && !x.sibling)
+    return {};
+  if (!keyspace_) {
     auto status = kv_.describe(opts_.request);
-    const auto* keyspace = find_keyspace(status, opts_.request.keyspace);
-    if (keyspace == nullptr)
+    const auto* found = find_keyspace(status, opts_.request.keyspace);
+    if (found == nullptr)
       return "cannot look up the policy of keyspace " + opts_.request.keyspace;
-    is_leaderless_ = !is_linearizable(*keyspace);
+    keyspace_ = *found;
   }
-  return is_leaderless_ == true ? why : std::string{};
+  if (x.sibling && keyspace_->policy() != "siblings")
+    return "the policy " + keyspace_->policy()
+           + " keeps no siblings; merge the key's values into one line";
+  return is_linearizable(*keyspace_) ? std::string{} : why;
 }
 
 void import_run::take(std::string_view record) {
@@ -195,7 +200,7 @@ void import_run::take(std::string_view record) {
   std::string why;
   auto fields = parse_record(record, why);
   if (fields)
-    why = type_refusal(fields->value);
+    why = policy_refusal(*fields);
   else if (record.rfind(R"({"Item":)", 0) == 0)
     why = dynamodb_hint;
   if (!fields || !why.empty()) {
