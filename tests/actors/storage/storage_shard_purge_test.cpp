@@ -139,6 +139,7 @@ CAF_TEST(deleted records leave the disk below the watermark and not before) {
 CAF_TEST(a delete beside a value that its writer had not seen stays) {
   write("k");
   seen = {};
+  seen.add({77, 1});
   write("k", true);
   raise("k", now_ms() + 1'000);
   CAF_CHECK_EQUAL(rows(), 1u);
