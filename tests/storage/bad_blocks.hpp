@@ -77,12 +77,11 @@ public:
   }
   /// As `session::mark_damage`.
   void mark(table_id table, const damaged_range& marked) {
-    split_at(table, marked.from);
-    split_at(table, marked.to);
+    split_at(table, marked.from, marked.number);
+    split_at(table, marked.to, marked.number);
     for (auto& x : all_)
       if (x.table == table && marked.from <= x.range.from
-          && x.range.to <= marked.to && x.range.number != 0
-          && x.range.number <= marked.number)
+          && x.range.to <= marked.to && x.was_found_by(marked.number))
         x.range.state = marked.state;
     all_.erase(std::remove_if(all_.begin(), all_.end(),
                               [](const block& x) {
@@ -97,6 +96,10 @@ private:
     /// Its number is 0 until a read has met the block.
     damaged_range range;
     std::set<std::string> keys;
+
+    bool was_found_by(uint64_t number) const {
+      return range.number != 0 && range.number <= number;
+    }
   };
 
   status meet(block& x) {
@@ -105,10 +108,12 @@ private:
     return x.range.state == damage_state::lost ? status::lost : status::damaged;
   }
 
-  void split_at(table_id table, const std::string& key) {
+  /// Later blocks stay whole. A repair may mark thousands of small ranges.
+  void split_at(table_id table, const std::string& key, uint64_t number) {
     std::vector<block> upper_parts;
     for (auto& x : all_) {
-      if (x.table != table || key <= x.range.from || key >= x.range.to)
+      if (x.table != table || key <= x.range.from || key >= x.range.to
+          || !x.was_found_by(number))
         continue;
       auto& upper = upper_parts.emplace_back(x);
       upper.range.from = x.range.to = key;

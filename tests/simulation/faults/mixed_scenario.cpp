@@ -252,6 +252,10 @@ private:
                    std::string (mixed_run::*find)(host)) {
     std::string found;
     auto limit = net_.now() + cleanup_limit;
+    // A block of a sparse table can span most slots of every keyspace, and its
+    // repair takes a round trip for each 32 of them. It may go on while the
+    // damaged ranges change.
+    auto last_limit = limit + 3 * cleanup_limit;
     do {
       net_.run_for(std::chrono::seconds{1});
       cluster_.bury();
@@ -259,11 +263,13 @@ private:
       if (!await_recovery(net_, cluster_, storm_, members_))
         return passes("the cluster does not recover " + when
                       + cluster_.hints());
-      found.clear();
+      auto before = std::exchange(found, {});
       for (host n = 0; n < cluster_.size() && found.empty(); ++n)
         if (auto what = cluster_.is_up(n) ? (this->*find)(n) : "";
             !what.empty())
           found = "node " + std::to_string(n) + " " + what;
+      if (found != before)
+        limit = std::min(last_limit, net_.now() + cleanup_limit);
     } while (!found.empty() && net_.now() < limit);
     return found.empty() || passes(found + " " + when);
   }
