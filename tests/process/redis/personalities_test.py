@@ -38,10 +38,14 @@ def slot_of(key: bytes) -> int:
 
 
 def scan_all(connection: Connection) -> list[bytes]:
-    cursor, keys = connection.run(["SCAN", 0])
+    """Returns no keys if a page is refused."""
+    cursor, keys = 0, []
     while cursor != b"0":
-        cursor, more = connection.run(["SCAN", cursor])
-        keys += more
+        page = connection.run(["SCAN", cursor])
+        if isinstance(page, str):
+            return []
+        cursor = page[0]
+        keys += page[1]
     return keys
 
 
@@ -80,8 +84,11 @@ class ComparisonCase(ProcessTest):
                 self.assertEqual(result.run(["SELECT", database]), "+OK")
                 return result
 
-            for node in range(len(ports)):
-                self.assertEqual(connect(node).run(["FLUSHALL"]), "+OK")
+            masters = [connect(node) for node in range(len(ports))]
+            # The cluster port refuses the command while a partition changes its leader.
+            wait_until(
+                lambda: all(x.run(["FLUSHALL"]) == "+OK" for x in masters), WAIT_SECONDS, "a flush"
+            )
             return scenario(connect)
 
     def ours(self, scenario: Scenario, database: int | None = None) -> Any:
