@@ -355,7 +355,10 @@ class ClusterTest(ComparisonCase):
 
         def view() -> list[Any] | None:
             now = self.masters(connect)
-            listed = [sorted(x.run(["KEYS", "*"])) for x in now.all]
+            replies = [x.run(["KEYS", "*"]) for x in now.all]
+            if any(isinstance(x, str) for x in replies):
+                return None
+            listed = [sorted(x) for x in replies]
             found = [
                 sorted(sum(listed, [])),
                 [x.run(["DBSIZE"]) for x in now.all] == [f":{len(x)}" for x in listed],
