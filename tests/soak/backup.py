@@ -107,4 +107,6 @@ class Backup:
 
     def restore(self, target: SecureCluster, moment: float) -> None:
         self.wait_until_archived(moment)
-        target.run("restore", *self.arguments, "--at", time_text(moment), "--replication", 1)
+        # The time may lie in a gap between two scans of the leaderless keyspace.
+        at = "--at", time_text(moment), "--accept-earlier"
+        target.run("restore", *self.arguments, *at, "--replication", 1)
