@@ -1,6 +1,7 @@
 #include "covey/messages/epoch_frames.hpp"
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/keyspace_fields.hpp"
@@ -169,7 +170,8 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
     return in;
   auto policy = core::parse_policy(in.policy());
   if (policy == core::conflict_policy::linearizable)
-    in.set_replication(std::to_string(std::min<long>(members, 3)));
+    in.set_replication(
+      std::to_string(std::min<long>(members, core::default_replicas)));
   else if (policy == core::conflict_policy::cache)
     in.set_replication("1");
   return in;

@@ -1,6 +1,7 @@
 #include "covey/messages/member_changes.hpp"
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/changes/join_doubts.hpp"
 
 #include <algorithm>
 #include <set>
@@ -102,6 +103,12 @@ std::vector<core::uuid> others_than(const std::vector<core::uuid>& gone,
 /// What a name in a request may look like in an answer.
 std::string shown(const std::string& x) {
   return core::is_name(x) ? x : "that";
+}
+
+std::string held_join_text(const std::string& name, const std::string& why) {
+  return name + " is not joining, because " + why
+         + "; run 'covey joins start' to admit it, or 'covey cancel " + name
+         + "', and then restart it with other settings";
 }
 
 } // namespace
@@ -309,6 +316,8 @@ void to_wire(const core::epoch& x, wire::StatusReply& out) {
       add_name(*row, x.members[m].name);
   }
   out.set_joins_held(x.holds_joins);
+  for (const auto& [m, why] : core::doubtful_joins(x))
+    out.add_join_doubts(held_join_text(x.members[m].name, why));
   out.mutable_balance()->set_paused(x.pauses_balancing);
   if (!x.scales.who)
     return;

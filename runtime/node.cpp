@@ -19,6 +19,7 @@
 #include "covey/runtime/redis/redis_port.hpp"
 #include "covey/runtime/security.hpp"
 #include "covey/runtime/startup/disk_doubt.hpp"
+#include "covey/runtime/startup/first_epoch.hpp"
 #include "covey/runtime/startup/listening.hpp"
 #include "covey/runtime/startup/met_peers.hpp"
 #include "covey/runtime/startup/store_check.hpp"
@@ -99,10 +100,13 @@ void warn_of_settings(const node_config& config, const core::epoch& epoch) {
   auto lines
     = ignored_settings(config.listed_keyspaces, epoch, config.written_settings);
   if (epoch.members.size() == 1 && config.cluster.members.size() > 1)
-    lines.emplace_back("several members are configured, but the data directory "
-                       "belongs to a cluster of this node alone; to join the "
-                       "others, save its data with 'covey backup', keep this "
-                       "directory, and start with a new one");
+    lines.emplace_back(
+      config.join.empty()
+        ? "several members are configured, but the data directory belongs to a "
+          "cluster of this node alone; set cluster.join on the other nodes, so "
+          "that they join it"
+        : "this node has data, so the other listed nodes will join its "
+          "cluster; they must have empty data directories");
   auto ports = configured_ports(config);
   for (auto& x : core::port_problems(epoch, ports))
     lines.push_back(std::move(x.text));
@@ -283,6 +287,7 @@ void node::impl::start_actors(node_events events,
   for (const auto& x : config.join)
     context->cluster.addresses.unnamed.push_back({{}, x.host, x.port});
   context->ports = configured_ports(config);
+  context->default_replications = keyspaces_without_replication(config);
   if (!config.log.audit_file.empty())
     attach_audit_log(*context);
   context->redis_port = config.redis.port;
@@ -471,7 +476,8 @@ node::start(const node_config& config, node_events events,
   // The flag outlives a copy that was set aside, because the process executes
   // itself again.
   auto is_copy = config.restored && x->directory->previous_run() != 0;
-  if (!x->first_epoch || !can_enforce(*x->first_epoch, config.security, error)
+  if (!x->first_epoch || !fits_join_list(*x->first_epoch, config, error)
+      || !can_enforce(*x->first_epoch, config.security, error)
       || (is_copy
           && !mark_restored(config.node.data_directory, *x->first_epoch, error))
       || !x->open_redis(error) || !x->open_basic_ports(error)) {

@@ -88,6 +88,7 @@ keyspace_plan translate_keyspace_change(const wire::KeyspaceRequest& request,
             "members, or add --force if they are stopped for good")};
     awaits_partitions = true;
   } else if (auto* added = std::get_if<core::add_keyspace>(&*change)) {
+    added->what.has_default_replication = request.replication().empty();
     added->what.emptied_us = after_all_clocks_us(cluster);
     if (existing != nullptr && (existing->removed || added->replaces))
       effect = keyspace_effect::empties;

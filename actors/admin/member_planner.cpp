@@ -56,9 +56,13 @@ void describe_batch(const wire::MemberRequest& in, const core::epoch& before,
                     member_change_result& out) {
   const auto& epoch = *out.epoch;
   if (in.verb() == wire::MemberRequest::START_JOINS) {
-    for (auto m : core::waiting_members(epoch))
-      out.reply.add_member_ids(core::to_string(epoch.members[m].id));
-    out.moves = moves_of_waiting(epoch);
+    auto waiting = core::waiting_members(before);
+    for (auto m : waiting)
+      out.reply.add_member_ids(core::to_string(before.members[m].id));
+    auto have_started = core::waiting_members(epoch).size() < waiting.size();
+    out.moves = have_started
+                  ? core::moves_of_change(epoch, epoch.changes.front().member)
+                  : moves_of_waiting(epoch);
     return;
   }
   std::string error;

@@ -147,6 +147,9 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   for (const auto& [name, value] : std::exchange(epoch.settings, {}))
     (*out.mutable_settings())[name] = value;
   epoch.version = 0;
+  // No plan depends on this mark, and the command of 0.6.0 cannot read it.
+  for (auto& ks : epoch.keyspaces)
+    ks.has_default_replication = false;
   out.set_epoch(core::encode(epoch));
   out.set_common_format(allowed_features(cluster.node).level);
   const auto& ports = cluster.node.ports;

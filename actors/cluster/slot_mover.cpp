@@ -2,6 +2,7 @@
 
 #include "covey/actors/cluster/damage_fetcher.hpp"
 #include "covey/actors/node/timeouts.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/join_gatherer.hpp"
 #include "covey/core/cluster/rebalancing/former_slots.hpp"
 
@@ -65,19 +66,31 @@ private:
   void adopt(view_ptr next) {
     fetcher_.adopt(std::move(next));
     joins_.adopt(cx_.view->epoch(), cx_.now_ms());
+    is_growth_due_ = core::is_growth_due(cx_.view->epoch());
     former_.restart();
     // Assume that there are former slots until a search shows otherwise.
     if (auto& since = cx_.node->cluster.moves.left_over_since_ms; since == 0)
       since = cx_.node->date_us() / 1000;
   }
 
-  /// Starts waiting joins, or finishes or postpones the active change.
+  /// A change that waits for a member would block all later ones.
+  bool are_all_up() const {
+    for (core::member_index m = 0; m < cx_.view->members(); ++m)
+      if (m != cx_.me && core::holds_slots(cx_.view->at(m)) && !cx_.may_ask(m))
+        return false;
+    return true;
+  }
+
+  /// Starts waiting joins or the growth of a default replication, or finishes
+  /// or postpones the active change.
   std::optional<core::epoch_change> due_step() {
     auto is_up = [this](core::member_index m) {
       return cx_.may_ask(m) && cx_.liveness->is_met(m);
     };
     auto batch = joins_.due(is_up, cx_.now_ms());
     const auto* change = cx_.view->change();
+    if (!batch && is_growth_due_ && are_all_up())
+      return core::grow_replication{};
     if (change == nullptr)
       return batch;
     const auto& x = cx_.node->cluster.moves;
@@ -180,6 +193,7 @@ private:
   damage_fetcher damage_{cx_, fetcher_};
   core::former_slots former_{cx_};
   core::join_gatherer joins_{cx_.config.join_window_ms};
+  bool is_growth_due_ = false;
   bool proposing_ = false;
   uint64_t propose_at_ms_ = 0;
 };

@@ -1,7 +1,10 @@
 #include "covey/actors/cluster/version_tracker.hpp"
 
 #include "covey/actors/node/member_features.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/ring/releases.hpp"
+
+#include <utility>
 
 namespace covey {
 
@@ -54,10 +57,13 @@ void version_tracker::update(const core::epoch& newest) {
 core::epoch version_tracker::with_version(core::epoch newest) const {
   const uint32_t own = cx_.node->cluster.version.current;
   // This node may have got its version under another list of members.
-  if (own > newest.version
-      && own
-           <= core::lowest_offer(newest, member_versions_of(newest, *cx_.node)))
-    newest.version = own;
+  if (own <= newest.version
+      || own
+           > core::lowest_offer(newest, member_versions_of(newest, *cx_.node)))
+    return newest;
+  // The first epoch cannot have these marks: it must equal that of 0.6.0.
+  if (std::exchange(newest.version, own) == 0)
+    core::mark_default_replications(newest, cx_.node->default_replications);
   return newest;
 }
 

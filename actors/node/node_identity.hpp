@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,8 @@ struct node_identity {
   uint64_t configured_hash = 0;
   /// As the node's settings name them.
   core::port_keyspaces ports;
+  /// The configured keyspaces whose replication no setting names.
+  std::set<std::string> default_replications;
 
   /// Whether a peer has seen a boot generation that is missing from this disk.
   bool has_forgotten(uint64_t met_run) const {

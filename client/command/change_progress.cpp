@@ -71,7 +71,8 @@ std::string change_text(const wire::MemberChange& x) {
 }
 
 std::string change_state_text(const wire::StatusReply& s, int index) {
-  if (s.changes(index).waiting() && s.joins_held())
+  if (s.changes(index).waiting()
+      && (s.joins_held() || s.join_doubts_size() > 0))
     return "held until 'covey joins start'";
   if (index > 0)
     return "queued behind the change to " + s.changes(0).member();

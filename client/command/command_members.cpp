@@ -123,9 +123,12 @@ std::string members_text(const wire::StatusReply& s) {
            m.up() && other ? show_microseconds(m.round_trip_us()) : "-",
            m.build().empty() ? "-" : m.build()});
   }
+  auto changes = changes_text(s);
+  for (const auto& text : s.join_doubts())
+    changes += text + '\n';
   return "members of " + s.cluster() + ", as seen by " + s.node() + "\n\n"
          + t.str() + data_centres_text(data_centres_of(s, is_healthy))
-         + changes_text(s);
+         + changes;
 }
 
 } // namespace

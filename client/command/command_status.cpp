@@ -82,8 +82,11 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     result.push_back(std::move(text));
   for (auto& text : survey.certificate_warnings())
     result.push_back(std::move(text));
-  for (const auto& x : outage_risks(s, survey.partitions()))
-    result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  for (const auto& risks :
+       {outage_risks(s, survey.partitions()), node_loss_risks(s)})
+    for (const auto& x : risks)
+      result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  result.insert(result.end(), s.join_doubts().begin(), s.join_doubts().end());
   std::string standbys;
   for (const auto& x : s.keyspaces())
     if (x.standby() != 0)

@@ -106,6 +106,8 @@ void add_joins(CLI::App& app, options& out, const std::string& waits) {
     app, "joins", "Hold new nodes, then let them join as one change",
     ("Nodes that start within a few seconds of each other join as one change\n"
      "automatically. If they may start further apart, hold joins first.\n"
+     "'start' also admits a node whose join is held because it looks like a "
+     "mistake.\n"
      + waits
      + "  covey joins hold\n  covey joins start --dry-run\n  covey joins start")
       .c_str());

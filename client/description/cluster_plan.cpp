@@ -203,8 +203,8 @@ std::string cluster_plan::set_keyspace(const std::string& name,
   if (current && details.empty())
     return {};
   request.set_together(current && !request.replication().empty());
-  request = with_default_replication(request, epoch_);
-  if (!current && request.replication().empty())
+  if (!current
+      && with_default_replication(request, epoch_).replication().empty())
     return "there is no keyspace " + name
            + "; to add it, give its policy, and its replication unless it is "
              "linearizable or a cache";

@@ -1,5 +1,6 @@
 #include "covey/messages/status/partition_geography.hpp"
 
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <algorithm>
@@ -125,6 +126,17 @@ outage_risk risk_to_members(const wire::StatusReply& status,
             + " --node.data-centre=" + new_data_centre};
 }
 
+/// Fallback nodes can take the writes of a leaderless keyspace, but no reads.
+bool needs_every_replica(const wire::KeyspaceStatus& x) {
+  auto replication = core::parse_replication(x.replication());
+  if (!replication || x.cache_mb() != 0
+      || replication->replicas() >= core::default_replicas)
+    return false;
+  auto level = core::parse_consistency(x.default_read());
+  return replication->replicas() == 1 || x.policy() == "linearizable" || !level
+         || level->level != core::consistency_level::one;
+}
+
 } // namespace
 
 leader_locations::leader_locations(const wire::StatusReply& status) {
@@ -197,6 +209,32 @@ std::vector<outage_risk> outage_risks(const wire::StatusReply& status,
   }
   if (auto vital = vital_data_centres(members); !vital.empty())
     result.push_back(risk_to_members(status, members, vital));
+  return result;
+}
+
+std::vector<outage_risk> node_loss_risks(const wire::StatusReply& status) {
+  std::set<std::string> changing;
+  for (const auto& x : status.changes())
+    changing.insert(x.keyspaces().begin(), x.keyspaces().end());
+  // By replication.
+  std::map<std::string, std::vector<std::string>> groups;
+  for (const auto& x : status.keyspaces())
+    if (status.members_size() > 1 && needs_every_replica(x)
+        && changing.count(x.name()) == 0)
+      groups[x.replication()].push_back(x.name());
+  auto has_enough_members
+    = static_cast<uint32_t>(status.members_size()) >= core::default_replicas;
+  std::vector<outage_risk> result;
+  result.reserve(groups.size());
+  for (const auto& [replication, names] : groups)
+    result.push_back(
+      {"the loss of one node would stop " + name_keyspaces(names)
+         + ", with replication " + replication,
+       has_enough_members
+         ? "run"
+         : "add a third node, and if the replication was chosen, run",
+       "covey keyspace alter " + names.front() + " --replication 3"
+         + (names.size() > 1 ? " --together" : "")});
   return result;
 }
 

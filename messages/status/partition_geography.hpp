@@ -42,4 +42,8 @@ struct outage_risk {
 std::vector<outage_risk> outage_risks(const wire::StatusReply& status,
                                       const partition_table& partitions);
 
+/// The keyspaces whose replication would not survive the loss of one node.
+/// Empty if the cluster has only one.
+std::vector<outage_risk> node_loss_risks(const wire::StatusReply& status);
+
 } // namespace covey

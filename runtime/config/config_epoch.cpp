@@ -1,6 +1,7 @@
 // Builds the epoch of a draft and checks what concerns several knobs.
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/scaling/calendar.hpp"
 #include "covey/runtime/config/config_addresses.hpp"
@@ -176,11 +177,17 @@ private:
                 + " is not HOST:PORT, as in 127.0.0.1:7101");
   }
 
+  /// The keyspaces of a preset are only for a founder.
   void refuse_keyspaces() {
-    for (auto& keyspace : draft_.keyspaces)
-      problem(std::string{keyspace_prefix} + keyspace.first
-              + " cannot be combined with cluster.join; remove the section, "
-                "because a joining node gets the keyspaces from the cluster");
+    const auto& written = config_.written_settings;
+    for (auto& keyspace : draft_.keyspaces) {
+      auto section = std::string{keyspace_prefix} + keyspace.first;
+      if (auto i = written.lower_bound(section + '.');
+          i != written.end() && i->rfind(section + '.', 0) == 0)
+        problem(section
+                + " cannot be combined with cluster.join; remove the section, "
+                  "because a joining node gets the keyspaces from the cluster");
+    }
   }
 
   /// The node learns its epoch when it founds or joins the cluster.
@@ -296,7 +303,8 @@ private:
     auto& keyspaces = draft_.keyspaces;
     if (keyspaces.empty())
       keyspaces["default"];
-    auto replicas = std::min(config_.epoch.members.size(), size_t{3});
+    auto replicas
+      = std::min(config_.epoch.members.size(), size_t{core::default_replicas});
     for (auto& [name, k] : keyspaces) {
       k.name = name;
       // Validation reports an explicit setting that contradicts these.

@@ -51,7 +51,7 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     if (values.is == option_kind::replication) {
       k.example = int64_t{1};
       k.default_note
-        = "3, or the number of members if that is less; 1 for a cache";
+        = "3, or the number of members until there are three; 1 for a cache";
     }
     if (option.key == "policy") {
       k.example = std::string{"linearizable"};

@@ -308,15 +308,15 @@ void find_in_partitions(const wire::StatusReply& status, cluster_health& out) {
      "troubleshoot.md#leaders-are-in-the-wrong-data-centre"});
 }
 
-/// Only notices, because a cluster may have two data centres on purpose.
-void find_outage_risks(const wire::StatusReply& status,
-                       const partition_table& table, cluster_health& out) {
-  for (auto& x : outage_risks(status, table)) {
+/// Only notices, because a cluster may have two data centres, or one replica,
+/// on purpose.
+void note_risks(std::vector<outage_risk> risks, const std::string& page,
+                cluster_health& out) {
+  for (auto& x : risks) {
     x.problem[0] = static_cast<char>(std::toupper(x.problem[0]));
     out.findings.push_back(
       {severity::notice, x.problem,
-       "To prevent this, " + x.advice + " `" + x.command + "`.",
-       "keyspaces.md#span-data-centres"});
+       "To prevent this, " + x.advice + " `" + x.command + "`.", page});
   }
 }
 
@@ -370,6 +370,9 @@ void find_in_changes(const cluster_survey& survey, cluster_health& out) {
     out.findings.push_back({severity::warning,
                             "The change in progress is blocked", reason + '.',
                             "troubleshoot.md#rebalancing-is-stuck"});
+  for (const auto& text : survey.status.join_doubts())
+    out.findings.push_back({severity::warning, "A join looks like a mistake",
+                            text + '.', "resize.md#admit-a-held-node"});
 }
 
 void find_in_keyspaces(const wire::StatusReply& status, cluster_health& out) {
@@ -506,7 +509,10 @@ cluster_health health_of_cluster(const cluster_survey& survey) {
   find_in_backups(survey, result);
   find_standbys(survey.status, result);
   find_unfinished_upgrade(survey.status.upgrade(), result);
-  find_outage_risks(survey.status, table, result);
+  note_risks(outage_risks(survey.status, table),
+             "keyspaces.md#span-data-centres", result);
+  note_risks(node_loss_risks(survey.status), "resize.md#grow-from-one-node",
+             result);
   std::stable_sort(result.findings.begin(), result.findings.end(),
                    [](const finding& x, const finding& y) {
                      return x.level > y.level;

@@ -93,6 +93,8 @@ json changes_json(const wire::StatusReply& status) {
   for (const auto& x : status.changes()) {
     result.push_back(change_json(x));
     result.back()["waiting"] = x.waiting();
+    result.back()["held"]
+      = x.waiting() && (status.joins_held() || status.join_doubts_size() > 0);
   }
   return result;
 }

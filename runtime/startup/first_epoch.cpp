@@ -56,6 +56,15 @@ void adopt_founding_policy(node_config& config,
       }
 }
 
+std::set<std::string> keyspaces_without_replication(const node_config& config) {
+  std::set<std::string> result;
+  for (const auto& ks : config.listed_keyspaces)
+    if (config.written_settings.count("keyspaces." + ks.name + ".replication")
+        == 0)
+      result.insert(ks.name);
+  return result;
+}
+
 founding_watch::founding_watch(const node_config& config) {
   if (!config.join.empty() || !config.other_first_epoch)
     return;

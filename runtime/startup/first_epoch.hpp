@@ -30,6 +30,9 @@ void keep_founding_policy(node_config& config, const core::epoch* stored);
 void adopt_founding_policy(node_config& config,
                            const std::vector<wire::StatusReply>& replies);
 
+/// The configured keyspaces whose replication no setting names.
+std::set<std::string> keyspaces_without_replication(const node_config& config);
+
 /// For a node that had to choose its first epoch while no member responded.
 class founding_watch {
 public:

@@ -110,4 +110,20 @@ bool is_replaced(const core::epoch& epoch, const core::member& me) {
          && epoch.members[*heir].port == me.port;
 }
 
+bool fits_join_list(const core::epoch& stored, const node_config& config,
+                    storage::failure& error) {
+  // The other founders in the list will join this node.
+  auto is_founder
+    = config.founders && config.founders->find_member(config.node.name);
+  if (config.join.empty() || stored.members.size() > 1 || is_founder)
+    return true;
+  error
+    = "data directory " + config.node.data_directory
+      + " belongs to a cluster of this node alone, so the node cannot join "
+        "another. To join, start it with an empty directory, and bring its "
+        "data along with 'covey backup'. To keep its cluster, remove --join "
+        "or cluster.join until other nodes have joined it";
+  return false;
+}
+
 } // namespace covey::runtime

@@ -37,4 +37,9 @@ void note_epoch_at_stop(storage::engine& engine, const node_config& config,
 /// same node in a later life, of which this one's data is an old copy.
 bool is_replaced(const core::epoch& epoch, const core::member& me);
 
+/// False if the node is told to join another cluster, although its data
+/// directory has a cluster of its own, whose data it would go on serving.
+bool fits_join_list(const core::epoch& stored, const node_config& config,
+                    storage::failure& error);
+
 } // namespace covey::runtime

@@ -91,7 +91,7 @@ CAF_TEST(a node that joins lists neither members nor keyspaces) {
   CAF_CHECK_EQUAL(config.epoch.cluster, "c");
   CAF_CHECK(config.epoch.keyspaces.empty());
   std::string join = "[cluster]\njoin = [\"10.0.0.1:7101\"]\n";
-  CAF_CHECK(problems(join + "[keyspaces.k]\n")
+  CAF_CHECK(problems(join + "[keyspaces.k]\nreplication = 1\n")
               .find("keyspaces.k cannot be combined with cluster.join")
             != std::string::npos);
   for (std::string address : {"n1", ":7101", "h:0", "::1:7101", ""})

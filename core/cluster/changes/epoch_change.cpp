@@ -2,8 +2,10 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
+#include "covey/core/cluster/changes/join_doubts.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/changes/place_change.hpp"
@@ -88,7 +90,17 @@ public:
   }
 
   std::string operator()(const hold_joins& x) {
-    if (std::exchange(next.holds_joins, x.holds) != x.holds)
+    auto was_held = std::exchange(next.holds_joins, x.holds);
+    // No member would start a doubtful join.
+    if (!x.holds && !doubtful_joins(next).empty()) {
+      start_joins all;
+      for (auto m : waiting_members(next))
+        all.ids.push_back(next.members[m].id);
+      return next.changes.empty() ? (*this)(all)
+                                  : "another change is in progress; repeat the "
+                                    "command once it has finished";
+    }
+    if (was_held != x.holds)
       return {};
     return x.holds ? "joins are already held"
                    : "joins are not held; new members join automatically";

@@ -173,7 +173,8 @@ struct change_members {
   std::vector<uuid> ids;
 };
 
-/// Keeps waiting members from joining, or ends that.
+/// Keeps waiting members from joining, or ends that. The end also admits the
+/// members whose join is doubtful (join_doubts.hpp).
 struct hold_joins {
   bool holds = true;
 };
@@ -227,6 +228,9 @@ struct end_scaling {
 /// Founds the Raft groups of a linearizable keyspace from the configuration
 /// file. Any other change would do so too.
 struct found_keyspace {};
+
+/// Gives three replicas to one group of keyspaces with a default replication.
+struct grow_replication {};
 
 /// The member's disk may have lost Raft state, so it votes under a new id.
 struct replace_voter {
@@ -292,7 +296,7 @@ using epoch_change = std::variant<
   replace_voter, access_change, change_members, hold_joins, start_joins,
   finish_closing, cancel_closing, begin_split, end_split, begin_merge,
   move_partitions, set_balancing, suspend_cache_owners, raise_version,
-  change_settings, change_set>;
+  change_settings, change_set, grow_replication>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

@@ -1,5 +1,6 @@
 #include "covey/core/cluster/changes/join_gatherer.hpp"
 
+#include "covey/core/cluster/changes/join_doubts.hpp"
 #include "covey/core/cluster/changes/scaling_change.hpp"
 
 #include <utility>
@@ -8,7 +9,10 @@ namespace covey::core {
 
 void join_gatherer::adopt(const epoch& x, uint64_t now_ms) {
   auto known = std::exchange(waiting_, {});
+  auto doubts = doubtful_joins(x);
   for (auto m : waiting_members(x)) {
+    if (doubts.count(m) != 0)
+      continue;
     auto i = known.find(x.members[m].id);
     if (i == known.end())
       last_admission_ms_ = now_ms;

@@ -14,7 +14,8 @@ namespace covey::core {
 /// A batch can replace most replicas of a slot, so requests depend on its
 /// members as soon as it starts. It therefore starts only after they have all
 /// been up for a window. That also gives nodes that were started at about the
-/// same time a chance to be admitted. Times are on a monotonic clock.
+/// same time a chance to be admitted. A doubtful join is left to the operator.
+/// Times are on a monotonic clock.
 class join_gatherer {
 public:
   /// After this many windows without an admission, members that are not up no

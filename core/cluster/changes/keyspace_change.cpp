@@ -1,6 +1,7 @@
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 
 #include <algorithm>
@@ -26,13 +27,17 @@ bool is_changed(const epoch& x, uint32_t group) {
 }
 
 /// The group of a new keyspace: the usual one, unless that has, or is to have,
-/// another replication by now.
-uint32_t own_group_for(const epoch& x, const replication_spec& wanted) {
+/// another replication by now. A chosen replication must not keep a default one
+/// from growing, so they do not share a group.
+uint32_t own_group_for(const epoch& x, const replication_spec& wanted,
+                       bool is_default) {
   auto taken = [&](uint32_t group) {
     return is_changed(x, group)
            || std::any_of(
              x.keyspaces.begin(), x.keyspaces.end(), [&](const keyspace& k) {
-               return group_of(k) == group && k.replication != wanted;
+               return group_of(k) == group
+                      && (k.replication != wanted
+                          || k.has_default_replication != is_default);
              });
   };
   auto usual = group_id(wanted);
@@ -61,10 +66,15 @@ std::string change_replication(epoch& next, const keyspace& k,
   if (!others.empty() && !x.together)
     return label + "its data is stored together with " + others
            + ", whose replication would also change; add --together to confirm";
-  // What removed ones ask for must not stand in the way.
-  for (auto& other : next.keyspaces)
-    if (other.removed && group_of(other) == group)
+  for (auto& other : next.keyspaces) {
+    if (group_of(other) != group)
+      continue;
+    // A growth that is cancelled does not begin again.
+    other.has_default_replication = false;
+    // What removed ones ask for must not stand in the way.
+    if (other.removed)
       other.default_read = other.default_write = {consistency_level::quorum, 0};
+  }
   next.changes.push_back({change_kind::replication,
                           id_of_group(group),
                           {},
@@ -211,7 +221,9 @@ std::string change(epoch& next, const add_keyspace& x) {
     return error;
   take_port_from_others(next, x.what);
   auto& all = next.keyspaces;
+  auto is_default = x.what.has_default_replication && may_grow(x.what, next);
   if (auto* k = find(all, x.what.name)) {
+    is_default = x.replaces ? k->has_default_replication : is_default;
     if (k->closes_for_good)
       return still_closing(*k);
     // The partitions of a read-only keyspace need not be closed first.
@@ -246,10 +258,12 @@ std::string change(epoch& next, const add_keyspace& x) {
     k->placements = placements;
     k->emptied_us = emptied_us;
     k->own_group = own_group;
+    k->has_default_replication = is_default;
     return {};
   }
-  auto own_group
-    = x.what.is_cache() ? 0 : own_group_for(next, x.what.replication);
+  auto own_group = x.what.is_cache()
+                     ? 0
+                     : own_group_for(next, x.what.replication, is_default);
   auto at = std::lower_bound(all.begin(), all.end(), x.what,
                              [](const keyspace& a, const keyspace& b) {
                                return a.name < b.name;
@@ -257,6 +271,7 @@ std::string change(epoch& next, const add_keyspace& x) {
   auto& added = *all.insert(at, x.what);
   added.emptied_us = 0;
   added.own_group = own_group;
+  added.has_default_replication = is_default;
   return {};
 }
 
@@ -296,7 +311,9 @@ std::string alter_settings(epoch& next, const alter_keyspace& x,
   // Data moves before the replication changes, but a cache has none to move.
   if (!k.is_cache())
     wanted.replication = k.replication;
-  auto is_same = same_options(wanted, k) && wanted.read_only == k.read_only;
+  wanted.has_default_replication = k.has_default_replication && !x.replication;
+  auto is_same = same_options(wanted, k) && wanted.read_only == k.read_only
+                 && wanted.has_default_replication == k.has_default_replication;
   k = std::move(wanted);
   take_port_from_others(next, k);
   if (x.replication

@@ -229,6 +229,9 @@ struct keyspace {
   partition_layout layout{};
   keyspace_quota quota{};
   partition_places places{};
+  /// The cluster had fewer than three members, and no setting has chosen
+  /// `replication`, so it grows with the third (default_replication.hpp).
+  bool has_default_replication = false;
 #define COVEY_RELEASED_OPTION(...)
 #define COVEY_KEYSPACE_OPTION(tag, type, member, initial, ...)                 \
   type member = initial;

@@ -50,6 +50,8 @@ constexpr uint8_t flag_quota = 32;
 constexpr uint8_t flag_options = 16;
 /// In a keyspace's policy: `partition_places` follow.
 constexpr uint8_t flag_places = 8;
+/// In the total of a keyspace's replication.
+constexpr uint32_t flag_default_replication = 1U << 31;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 /// In a member's state.
@@ -88,8 +90,9 @@ void append(byte_writer& out, const member& x) {
     out.u64(x.voter);
 }
 
-void append(byte_writer& out, const replication_spec& x) {
-  out.u32(x.total);
+void append(byte_writer& out, const replication_spec& x,
+            bool is_default = false) {
+  out.u32(x.total | (is_default ? flag_default_replication : 0));
   out.varint(x.per_data_centre.size());
   for (auto& [name, replicas] : x.per_data_centre) {
     out.bytes(name);
@@ -114,7 +117,7 @@ void append_flagged(byte_writer& out, const keyspace& x) {
 
 void append(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
-  append(out, x.replication);
+  append(out, x.replication, x.has_default_replication);
   out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
          | (x.layout.may_split ? flag_layout : 0)
          | (x.quota.is_set() ? flag_quota : 0)
@@ -207,7 +210,7 @@ void mix(byte_writer& out, const member& x) {
 
 void mix(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
-  append(out, x.replication);
+  append(out, x.replication, x.has_default_replication);
   out.u8(static_cast<uint8_t>(x.policy));
   append(out, x.default_read);
   append(out, x.default_write);
@@ -319,6 +322,9 @@ bool read(byte_reader& in, keyspace& x) {
   x.name = in.bytes();
   if (!read(in, x.replication))
     return false;
+  x.has_default_replication
+    = (x.replication.total & flag_default_replication) != 0;
+  x.replication.total &= ~flag_default_replication;
   auto policy = in.u8();
   x.policy = static_cast<conflict_policy>(
     policy

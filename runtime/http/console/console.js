@@ -197,7 +197,7 @@ function show_changes(cluster) {
   const item = (title, state = "", ...rest) => element("li", "", element("strong", "", title), span("soft", " " + state), ...rest);
   const [done, slots, size] = ["slots_copied", "slots_to_copy", "bytes_copied"].map(name => sum(cluster.members, m => m[name]));
   const items = cluster.changes.map((x, i) => {
-    if (x.waiting && cluster.joins_held) return item(describe_change(x), "held");
+    if (x.held) return item(describe_change(x), "held");
     if (i > 0) return item(describe_change(x), "queued");
     if (x.waiting) return item(describe_change(x), "waiting for all new nodes to be up");
     return item(describe_change(x), `${done} of ${slots} slots copied, ${bytes(size)}`, meter(slots && done / slots, "notice"));

@@ -1,0 +1,101 @@
+"""Nodes are added to clusters that were started with the presets and no other setting."""
+
+import json
+import unittest
+
+from tests.harness.preset_cluster import WAIT_SECONDS, PresetCase, PresetCluster
+from tests.harness.programs import wait_until
+
+DATABASES = 16
+
+
+class GrowthTest(PresetCase):
+    def start_alone(self, cluster, name):
+        """As on a laptop, before the node is given the list of the others."""
+        node = cluster[name]
+        listed = node.knobs.pop("join")
+        node.knobs["node.port"] = node.port
+        node.start()
+        wait_until(lambda: cluster.covey("count", via=name).code == 0, WAIT_SECONDS, "it serves")
+        return listed
+
+    def make_cluster(self, size):
+        self.cluster = PresetCluster(size)
+        self.own(self.cluster)
+        return self.cluster
+
+    def replications(self):
+        listed = json.loads(self.done(self.cluster.covey("keyspace", "list", "--json")))
+        return {x["name"]: str(x["replication"]) for x in listed["keyspaces"]}
+
+    def members(self):
+        return json.loads(self.done(self.cluster.covey("members", "--json")))
+
+    def wait_for_members(self, count):
+        def is_settled():
+            now = self.members()
+            return len(now["members"]) == count and not now["changes"]
+
+        wait_until(is_settled, WAIT_SECONDS, f"the cluster has {count} members")
+
+    def warnings(self):
+        return " ".join(self.cluster.status("n1")["warnings"])
+
+    def test_one_node_grown_to_three_survives_the_loss_of_the_first(self):
+        cluster = self.make_cluster(3)
+        listed = self.start_alone(cluster, "n1")
+        client = self.connect_redis()
+        for database in range(DATABASES):
+            self.wait_for_keyspace(f"db{database}" if database else "default")
+            client.run_pipeline([["SELECT", database], ["SET", "order", database]])
+        self.done(cluster.covey("keyspace", "add", "later", "--policy", "linearizable"))
+        self.done(cluster.covey("keyspace", "add", "scratch", "--replication", "1"))
+        self.assertEqual(self.warnings(), "")
+        cluster["n1"].terminate()
+        cluster["n1"].knobs["join"] = listed
+        cluster.start()
+
+        def has_grown():
+            single = {name for name, x in self.replications().items() if x != "3"}
+            return single == {"scratch", "memcached"} and not self.members()["changes"]
+
+        wait_until(has_grown, WAIT_SECONDS, "the default replications are 3")
+        self.assertIn("loss of one node would stop keyspace scratch,", self.warnings())
+        cluster["n1"].kill()
+        client = self.connect_redis("n2")
+        for database in range(DATABASES):
+            client.run(["SELECT", database])
+            wanted = str(database).encode()
+            wait_until(lambda: client.run(["GET", "order"]) == wanted, WAIT_SECONDS, "the value")
+
+    def test_a_mistyped_rack_is_held_until_the_operator_admits_it(self):
+        cluster = self.make_cluster(2)
+        first, second = cluster
+        first.knobs |= {"join": f"n1={first.address}", "node.rack": "r1"}
+        del second.knobs["join"]
+        second.knobs |= {"cluster.join": first.address, "node.port": second.port, "node.rack": "R1"}
+        first.knobs["moves.join-window-ms"] = 100
+        cluster.start()
+        reason = "its rack R1 differs from r1 only in case; run 'covey joins start'"
+        wait_until(lambda: reason in self.warnings(), WAIT_SECONDS, "the join is held")
+        self.assertIn(b"n2 joins: held", self.done(cluster.covey("members")))
+        self.done(cluster.covey("joins", "start"))
+        self.wait_for_members(2)
+        self.assertNotIn("only in case", self.warnings())
+        self.assertIn("add a third node", self.warnings())
+
+    def test_a_node_with_a_cluster_of_its_own_refuses_to_join(self):
+        cluster = self.make_cluster(2)
+        self.start_alone(cluster, "n2")
+        self.done(cluster.covey("set", "own", "data", via="n2"))
+        cluster["n2"].terminate()
+        outcome = cluster["n2"].start_refused(**{"cluster.join": cluster["n1"].address})
+        self.refused(outcome, 1, "a cluster of this node alone", "empty directory")
+        cluster["n2"].start()
+        wait_until(
+            lambda: cluster.covey("get", "own", via="n2").out == b"data", WAIT_SECONDS, "its data"
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()
