@@ -1,6 +1,6 @@
 // What happens by itself when nodes are added, and what waits for an operator.
 
-#define CAF_SUITE core.cluster_growth
+#define CAF_SUITE core.growth
 
 #include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/join_doubts.hpp"
@@ -10,7 +10,7 @@
 
 #include <caf/test/unit_test.hpp>
 
-namespace cluster_growth_test {
+namespace growth_test {
 
 using namespace covey::core;
 
@@ -89,7 +89,7 @@ struct fixture {
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(cluster_growth_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(growth_tests, fixture)
 
 CAF_TEST(only a default replication grows and only with the third member) {
   found(1, 1);
@@ -174,4 +174,4 @@ CAF_TEST(a held node delays no other join) {
 
 CAF_TEST_FIXTURE_SCOPE_END()
 
-} // namespace cluster_growth_test
+} // namespace growth_test
