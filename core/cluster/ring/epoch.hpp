@@ -182,7 +182,7 @@ struct keyspace_quota {
   }
 };
 
-struct keyspace {
+struct keyspace { // NOLINT(*.Padding): few exist, and topics order the fields
   std::string name;
   replication_spec replication;
   conflict_policy policy = conflict_policy::siblings;
