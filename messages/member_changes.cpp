@@ -108,7 +108,8 @@ std::string shown(const std::string& x) {
 std::string held_join_text(const std::string& name, const std::string& why) {
   return name + " is not joining, because " + why
          + "; run 'covey joins start' to admit it, or 'covey cancel " + name
-         + "', and then restart it with other settings";
+         + "', and then restart it with other settings and an empty data "
+           "directory";
 }
 
 } // namespace
