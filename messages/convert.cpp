@@ -359,6 +359,8 @@ void to_wire(const core::epoch& in, wire::ClientWelcome& out) {
     x.set_rack(m.rack);
     x.set_data_centre(m.data_centre);
     x.set_weight(m.weight);
+    if (m.ring_share != core::full_ring_share)
+      x.set_ring_share(m.ring_share);
   }
   for (const auto& ks : in.keyspaces) {
     if (ks.removed)
@@ -386,6 +388,8 @@ std::optional<core::epoch> epoch_from_wire(const wire::ClientWelcome& in) {
     m.rack = x.rack();
     m.data_centre = x.data_centre();
     m.weight = x.weight();
+    if (x.ring_share() != 0)
+      m.ring_share = m.next_ring_share = x.ring_share();
     if (x.port() > 0xffff)
       return std::nullopt;
     out.members.push_back(std::move(m));

@@ -24,11 +24,11 @@ void set_id(const core::uuid& id, Message& out) {
 
 template <class Message>
 core::told_load load_of(const Message& in) {
-  return {
-    in.tells_load(),     in.busy_permille(),
-    in.requests_per_s(), in.p99_us(),
-    in.disk_used(),      in.disk_free(),
-    in.may_scale(),      in.has_disk_room() ? in.disk_room() : UINT64_MAX};
+  return {in.tells_load(),     in.busy_permille(),
+          in.requests_per_s(), in.p99_us(),
+          in.disk_used(),      in.disk_free(),
+          in.may_scale(),      in.has_disk_room() ? in.disk_room() : UINT64_MAX,
+          in.disk_capacity()};
 }
 
 template <class Message>
@@ -40,6 +40,7 @@ void set_load(const core::told_load& in, Message& out) {
   out.set_disk_used(in.disk_used);
   out.set_disk_free(in.disk_free);
   out.set_may_scale(in.may_scale);
+  out.set_disk_capacity(in.disk_capacity);
   if (in.disk_room != UINT64_MAX)
     out.set_disk_room(in.disk_room);
 }

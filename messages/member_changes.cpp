@@ -244,16 +244,16 @@ bool is_repeated_join(const wire::MemberRequest& in, const core::epoch& now) {
 }
 
 google::protobuf::RepeatedPtrField<wire::MemberReply::Move>
-to_wire(const core::move_counts& moves, const core::epoch& x,
-        uint64_t bytes_per_slot) {
+to_wire(const core::move_sizes& moves, const core::epoch& x) {
   google::protobuf::RepeatedPtrField<wire::MemberReply::Move> result;
-  for (const auto& [way, slots] : moves) {
+  for (const auto& [way, size] : moves) {
     auto* row = result.Add();
     if (way.first)
       row->set_from(x.members[*way.first].name);
     row->set_to(x.members[way.second].name);
-    row->set_slots(slots);
-    row->set_bytes(slots * bytes_per_slot);
+    row->set_slots(size.slots);
+    row->set_partitions(size.partitions);
+    row->set_bytes(size.bytes);
   }
   return result;
 }
@@ -299,6 +299,7 @@ void to_wire(const core::epoch& x, wire::StatusReply& out) {
     row->set_member(name_of(c.member));
     row->set_other(name_of(c.other));
     row->set_weight(c.weight);
+    row->set_for_room(core::only_changes_shares(x, c));
     if (c.kind != core::change_kind::replication)
       continue;
     std::string names;

@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/data_loss.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
-#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>
@@ -46,8 +46,7 @@ bool is_repeated_join(const wire::MemberRequest& in, const core::epoch& now);
 
 /// Adds `moves`, with the names that `x` has, to the reply.
 google::protobuf::RepeatedPtrField<wire::MemberReply::Move>
-to_wire(const core::move_counts& moves, const core::epoch& x,
-        uint64_t bytes_per_slot);
+to_wire(const core::move_sizes& moves, const core::epoch& x);
 
 /// What `x` does without, and who goes on if a generation begins with it.
 void add_losses(const core::epoch& x, wire::MemberReply& out);

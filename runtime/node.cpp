@@ -151,7 +151,8 @@ struct node::impl {
   /// Null without TLS.
   network::tls_context_ptr tls;
   std::unique_ptr<native_port> published;
-  /// The open Redis port, if any, until the supervisor takes it over.
+  /// The Redis port, which may have no socket, until the supervisor takes it
+  /// over.
   std::shared_ptr<redis_gateway_config> redis_settings;
   /// Likewise the Memcached and DynamoDB ports.
   std::vector<std::shared_ptr<basic_port_config>> basic_ports;
@@ -202,8 +203,6 @@ bool node::impl::open_http(storage::failure& error) {
 }
 
 bool node::impl::open_redis(storage::failure& error) {
-  if (config.redis.port == 0)
-    return true;
   redis_settings = open_redis_port(config, error);
   return redis_settings != nullptr;
 }
@@ -238,18 +237,21 @@ void node::impl::attach_live_settings(wiring_options& options) {
   for (const auto& port : basic_ports)
     ports[port->protocol] = port;
   auto pass_on = [options, ports, redis = std::weak_ptr{redis_settings},
-                  log = context->log,
-                  meters = &context->cluster.meters](const node_config& now) {
+                  log = context->log, meters = &context->cluster.meters](
+                   const node_config& now, const limits_section& shared) {
     store_live_values(now, options);
+    store_cluster_limits(shared, options);
     meters->stream_budget_mb = now.dynamodb.stream_budget_mb;
-    auto to_port = [&ports](const char* protocol, const auto& section) {
+    auto to_port = [&ports, &now](const char* protocol, const auto& section) {
       if (auto i = ports.find(protocol); i != ports.end())
         if (auto port = i->second.lock())
-          store_live_values(section, *port);
+          store_live_values(now, section, *port);
     };
     to_port("redis", now.redis);
-    if (auto port = redis.lock())
+    if (auto port = redis.lock()) {
       port->slowlog_us.store(now.redis.slowlog_us);
+      port->max_key_bytes.store(now.limits.key_bytes);
+    }
     to_port("memcached", now.memcached);
     to_port("dynamodb", now.dynamodb);
     auto level = static_cast<spdlog::level::level_enum>(now.log.level);
@@ -261,6 +263,10 @@ void node::impl::attach_live_settings(wiring_options& options) {
   settings->adopt(first_epoch->settings);
   context->hooks.on_settings = [settings](const core::cluster_settings& x) {
     settings->adopt(x);
+  };
+  context->hooks.unstored_limits = [settings] {
+    auto due = settings->unstored_limits();
+    return std::pair{std::move(due.implied), std::move(due.written)};
   };
   options.admin.check_settings = [settings](const core::cluster_settings& x) {
     return settings->check(x);
@@ -291,6 +297,7 @@ void node::impl::start_actors(node_events events,
   if (!config.log.audit_file.empty())
     attach_audit_log(*context);
   context->redis_port = config.redis.port;
+  context->counts_data = config.storage.count_rows_per_s != 0;
   context->announced_redis_host = config.redis.announce_address;
   context->announced_redis_port = announced_port(config.redis);
   context->build = core::build_id();
@@ -375,12 +382,11 @@ void node::impl::start_actors(node_events events,
       = sys->spawn(program_runner, program_config{config.autoscale.program,
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
-  if (redis_settings) {
+  if (config.redis.port != 0)
     redis_settings->tls = tls_for(redis_settings->protocol);
-    redis_settings->latencies = latencies.at(redis_settings->protocol);
-    redis_settings->clients = options.gateway.clients;
-    options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
-  }
+  redis_settings->latencies = latencies.at(redis_settings->protocol);
+  redis_settings->clients = options.gateway.clients;
+  options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
   for (auto& port : std::exchange(basic_ports, {})) {
     port->tls = tls_for(port->protocol);
     port->latencies = latencies.at(port->protocol);

@@ -11,7 +11,9 @@ namespace covey::runtime {
 
 /// The settings of a port's section that can change while the port serves.
 template <class Section>
-void store_live_values(const Section& at, const port_config& out) {
+void store_live_values(const node_config& config, const Section& at,
+                       const port_config& out) {
+  out.max_value_bytes.store(config.limits.value_bytes);
   out.max_clients.store(at.clients);
   out.idle_ms.store(
     static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count()));
@@ -31,7 +33,7 @@ bool open_port_socket(const node_config& config, const Section& at,
   out.socket = *socket;
   out.socket_owner.emplace(*socket);
   out.client_answer_bytes = config.limits.client_answer_mb << 20;
-  store_live_values(at, out);
+  store_live_values(config, at, out);
   out.connection_group = config.runtime.connection_group;
   out.login_timeout = config.security.login_timeout;
   return true;

@@ -98,6 +98,9 @@ wiring_options wiring_of(const node_config& config);
 /// Gives the settings that can change without a restart to the actors that were
 /// started from `out`, or from a copy of it. Thread-safe.
 void store_live_values(const node_config& config, const wiring_options& out);
+/// Likewise for what leaders and replicas apply to the requests of all nodes.
+void store_cluster_limits(const limits_section& limits,
+                          const wiring_options& out);
 
 /// The state that the actors of a node share, of which `view` is the first, of
 /// the epoch that the configuration gives.

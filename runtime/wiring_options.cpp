@@ -63,6 +63,12 @@ core::scaling_policy policy_of(const autoscale_section& x) {
   return out;
 }
 
+/// A raised limit for Redis replies applies up to 64 MB.
+size_t largest_result(const limits_section& x) {
+  return std::clamp<size_t>(2 * (x.client_answer_mb << 20),
+                            core::operation_limits{}.bytes_returned, 64 << 20);
+}
+
 /// Of each shard.
 size_t rows_per_tick(uint64_t rows_per_s, caf::timespan period,
                      uint32_t shards) {
@@ -75,13 +81,28 @@ size_t rows_per_tick(uint64_t rows_per_s, caf::timespan period,
 
 } // namespace
 
+void store_cluster_limits(const limits_section& limits,
+                          const wiring_options& out) {
+  const auto& partitions = out.partitions.partitions.replicas;
+  out.shard.max_siblings.store(limits.siblings);
+  out.shard.max_value_bytes.store(limits.value_bytes);
+  out.shard.max_record_bytes.store(limits.record_bytes);
+  out.coordinator.max_value_bytes.store(limits.value_bytes);
+  out.cache->settings().max_value_bytes.store(limits.value_bytes);
+  partitions.key_bytes.store(limits.key_bytes);
+  partitions.value_bytes.store(limits.value_bytes);
+  partitions.bytes_returned.store(largest_result(limits));
+  partitions.execution.work.operation_us.store(micros(limits.operation_cpu));
+}
+
 void store_live_values(const node_config& config, const wiring_options& out) {
   const auto& limits = config.limits;
   const auto& partitions = out.partitions.partitions.replicas;
   out.gateway.max_requests.store(limits.inflight_requests);
   out.gateway.default_timeout_us.store(micros(limits.default_timeout));
-  out.shard.max_siblings.store(limits.siblings);
-  partitions.execution.work.operation_us.store(micros(limits.operation_cpu));
+  out.gateway.max_key_bytes.store(limits.key_bytes);
+  out.gateway.max_value_bytes.store(limits.value_bytes);
+  out.gateway.max_record_bytes.store(limits.record_bytes);
   out.coordinator.patience_us.store(micros(config.links.read_patience));
   out.shard.put_patience_us.store(micros(config.links.read_patience));
   out.coordinator.digest_above_bytes.store(
@@ -105,17 +126,11 @@ void store_live_values(const node_config& config, const wiring_options& out) {
 
 wiring_options wiring_of(const node_config& config) {
   wiring_options out;
-  out.shard.max_value_bytes = config.limits.value_bytes;
-  out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_waiting_bytes = config.memory.queue_mb << 20;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
-  out.coordinator.max_value_bytes = config.limits.value_bytes;
   out.gateway.max_bytes = config.limits.inflight_mb << 20;
   out.gateway.client_credit = config.limits.client_inflight_requests;
   out.gateway.client_answer_bytes = config.limits.client_answer_mb << 20;
-  out.gateway.max_key_bytes = config.limits.key_bytes;
-  out.gateway.max_value_bytes = config.limits.value_bytes;
-  out.gateway.max_record_bytes = config.limits.record_bytes;
   out.gateway.max_timeout_us = micros(config.limits.max_timeout);
   out.gateway.burst_bytes = size_t{config.links.burst_kb} << 10;
   out.admin.version = version;
@@ -153,18 +168,13 @@ wiring_options wiring_of(const node_config& config) {
   out.shard.purge_rows_per_tick = rows_per_tick(
     config.repair.purge_rows_per_s, out.ticker.period, config.storage.shards);
   auto& partitions = out.partitions.partitions.replicas;
-  partitions.limits.key_bytes = config.limits.key_bytes;
-  partitions.limits.value_bytes = config.limits.value_bytes;
-  // A raised limit for Redis replies applies up to 64 MB.
-  partitions.limits.bytes_returned
-    = std::clamp<size_t>(2 * (config.limits.client_answer_mb << 20),
-                         partitions.limits.bytes_returned, 64 << 20);
   partitions.large_operations = config.memory.large_operations;
   if (auto bytes = config.memory.operation_mb << 20; bytes != 0) {
     // An element is held twice: as it was read, and in the result. The largest
     // reply fits under any limit.
     auto& limits = partitions.limits;
-    limits.bytes_held = std::max<size_t>(bytes / 2, 2 * limits.bytes_returned);
+    limits.bytes_held
+      = std::max<size_t>(bytes / 2, 2 * largest_result(config.limits));
     limits.bytes_written = std::min(limits.bytes_written, limits.bytes_held);
   }
   partitions.execution.work.cpu_us = thread_cpu_us;
@@ -201,6 +211,7 @@ wiring_options wiring_of(const node_config& config) {
       core::cache_keyspace_room_mb(config.memory_request, config.memory),
       micros(config.memcached.cache_timeout), config.cluster.cache_failover});
   store_live_values(config, out);
+  store_cluster_limits(config.limits, out);
   return out;
 }
 

@@ -4,6 +4,7 @@
 #include "covey/actors/admin/upgrade_changes.hpp"
 #include "covey/actors/admin/user_changes.hpp"
 #include "covey/actors/node/clients/client_labels.hpp"
+#include "covey/actors/node/cluster_load.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
@@ -18,7 +19,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <set>
 #include <utility>
 
 namespace covey {
@@ -40,9 +40,6 @@ std::string describe_change(const epoch_outcome& x) {
            ? x.plan
            : fmt::format("{} ({})", x.plan, fmt::join(values, "; "));
 }
-
-/// Beyond this limit, replies are sent without size estimates.
-constexpr size_t max_estimates = 16;
 
 constexpr auto engine_statistics_timeout = std::chrono::seconds(2);
 constexpr auto repair_request_timeout = std::chrono::seconds(5);
@@ -85,22 +82,6 @@ void add_dry_run_warnings(const Request& in, const epoch_outcome& outcome,
   if (in.dry_run() && outcome.before && outcome.made)
     for (const auto& line : core::warnings_of(*outcome.before, *outcome.made))
       out.add_warnings(line);
-}
-
-/// The average size of a slot on this node; 0 if unknown.
-uint64_t mean_slot_size(const cluster_snapshot& cluster,
-                        const statistic_list& engine) {
-  std::set<uint32_t> groups;
-  uint64_t slots = 0;
-  for (const auto& ks : cluster.view.keyspaces())
-    if (groups.insert(ks.group).second)
-      slots += ks.homes().slots_of(cluster.node.self);
-  uint64_t bytes = 0;
-  for (const auto& [name, value] : engine.values)
-    // Writes since the last checkpoint are not in the tables yet.
-    if (name == "table_bytes" || name == "cache_dirty_bytes")
-      bytes += value;
-  return slots == 0 ? 0 : bytes / slots;
 }
 
 wire::RingReply locate_key(const wire::RingRequest& in,
@@ -307,6 +288,8 @@ void admin_state::finish_statuses(const statistic_list& engine,
         *copy.mutable_erasure() = erasure_.status();
         copy.mutable_erasure()->set_result_retention_s(
           config_.result_retention_s);
+        if (waiter.request.has_scaling())
+          advise_on_scaling(waiter.request.scaling(), cluster(), copy);
         if (waiter.request.settings() && config_.list_settings)
           config_.list_settings(copy);
       }
@@ -384,23 +367,6 @@ void admin_state::propose(
         errc::timed_out, "the epoch keeper restarted, and the change may still "
                          "take effect; check 'covey status' before retrying"));
     });
-}
-
-template <class Reply>
-void admin_state::reply_with_moves(Reply reply, const core::move_counts& moves,
-                                   const epoch_ptr& epoch, promise<Reply> to) {
-  auto finish = [this, reply = std::move(reply), moves, epoch,
-                 to = std::move(to)](const statistic_list& engine) mutable {
-    --estimates_in_flight_;
-    if (!moves.empty())
-      *reply.mutable_moves()
-        = to_wire(moves, *epoch, mean_slot_size(cluster(), engine));
-    to.deliver(std::move(reply));
-  };
-  if (++estimates_in_flight_ > max_estimates || moves.empty())
-    finish({});
-  else
-    read_engine(finish);
 }
 
 template <class Reply>
@@ -591,12 +557,14 @@ void admin_state::propose_keyspace_change(
                          has_cutoff ? ks->emptied_us : 0);
       return;
     }
-    std::optional<core::move_counts> moves;
+    std::optional<core::move_sizes> moves;
     if (outcome.made && effect == keyspace_effect::changes_replication)
-      moves = replication_moves(*outcome.made, in.name());
+      moves = replication_moves(*outcome.made, in.name(),
+                                cluster_space_of(*node_, *view_));
     reply.set_begins(moves.has_value());
-    reply_with_moves(std::move(reply), moves.value_or(core::move_counts{}),
-                     outcome.made, to);
+    if (moves)
+      *reply.mutable_moves() = to_wire(*moves, *outcome.made);
+    promise<wire::KeyspaceReply>{to}.deliver(std::move(reply));
   };
   propose(std::move(planned.plan), in.dry_run(), terms,
           [this, finish, name = in.name(), deadline_us = terms.deadline_us,
@@ -613,9 +581,10 @@ admin_state::change_members(const wire::MemberRequest& in,
                             const change_terms& terms) {
   auto to = self_->make_response_promise<wire::MemberReply>();
   auto finish = [this, to, in](const epoch_outcome& outcome) {
-    auto result = describe_member_change(in, outcome, node_->seed_hash);
-    add_dry_run_warnings(in, outcome, result.reply);
-    reply_with_moves(std::move(result.reply), result.moves, result.epoch, to);
+    auto reply = describe_member_change(in, outcome, node_->seed_hash,
+                                        cluster_space_of(*node_, *view_));
+    add_dry_run_warnings(in, outcome, reply);
+    promise<wire::MemberReply>{to}.deliver(std::move(reply));
   };
   propose(members_.plan(in, cluster(), now_ms()), in.dry_run(), terms, finish);
   return to;

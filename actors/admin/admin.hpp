@@ -10,7 +10,6 @@
 #include "covey/actors/admin/member_planner.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
-#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 
@@ -100,10 +99,6 @@ private:
   /// Logs the outcome with the name of the sender.
   void propose(change_plan plan, bool dry_run, const change_terms& terms,
                const std::function<void(const epoch_outcome&)>& done);
-  /// Adds `moves` with estimated sizes to the reply and delivers it.
-  template <class Reply>
-  void reply_with_moves(Reply reply, const core::move_counts& moves,
-                        const epoch_ptr& epoch, promise<Reply> to);
   /// Waits until all live members have adopted the reply's epoch, and keeps
   /// `connection` until the client has had time to read the reply. It also
   /// waits until the cutoff `emptied_us` endangers no later write.
@@ -133,7 +128,6 @@ private:
   deferred_actions deferred_;
   partition_waiters awaiting_partitions_;
   size_t statuses_in_flight_ = 0;
-  size_t estimates_in_flight_ = 0;
   /// Of the request that `if_permitted` is serving.
   caller_ptr sender_;
   /// Only the first request of a repair is logged.

@@ -145,15 +145,16 @@ bool awaits_view(const cluster_snapshot& cluster) {
          && cluster.view.id() < stored->epochs.back().id;
 }
 
-std::optional<core::move_counts>
-replication_moves(const core::epoch& epoch, const std::string& keyspace) {
+std::optional<core::move_sizes>
+replication_moves(const core::epoch& epoch, const std::string& keyspace,
+                  const core::cluster_space& space) {
   const auto* ks = epoch.find_keyspace(keyspace);
   if (ks == nullptr)
     return std::nullopt;
   auto group = core::id_of_group(core::group_of(*ks));
   for (const auto& change : epoch.changes)
     if (change.member == group)
-      return core::moves_of_change(epoch, group);
+      return core::moves_of_change(epoch, group, space);
   return std::nullopt;
 }
 

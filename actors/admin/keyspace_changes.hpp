@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/admin/cluster_snapshot.hpp"
-#include "covey/core/cluster/rebalancing/move_plan.hpp"
+#include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>
@@ -37,8 +37,9 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
 
 /// The slots that move for the keyspace's pending replication change, if
 /// `epoch` has one. Another node may already have completed the change.
-std::optional<core::move_counts> replication_moves(const core::epoch& epoch,
-                                                   const std::string& keyspace);
+std::optional<core::move_sizes>
+replication_moves(const core::epoch& epoch, const std::string& keyspace,
+                  const core::cluster_space& space);
 
 /// Whether every member that is not down uses this epoch or a later one.
 bool adopted_by_live_members(uint64_t epoch_number,

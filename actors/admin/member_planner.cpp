@@ -40,38 +40,42 @@ bool is_batch_verb(const wire::MemberRequest& in) {
 }
 
 /// What moves when the waiting members join, after all listed changes.
-core::move_counts moves_of_waiting(const core::epoch& x) {
+core::move_sizes moves_of_waiting(const core::epoch& x,
+                                  const core::cluster_space& space) {
   auto then = x;
   while (!then.changes.empty())
     core::apply_first_change(then);
   core::start_joins all;
   for (auto m : core::waiting_members(then))
     all.ids.push_back(then.members[m].id);
-  auto started = core::make_next(then, all).next;
-  return started ? core::moves_of_change(*started, all.ids.front())
-                 : core::move_counts{};
+  auto started = core::make_next(then, all, space).next;
+  return started ? core::moves_of_change(*started, all.ids.front(), space)
+                 : core::move_sizes{};
 }
 
-void describe_batch(const wire::MemberRequest& in, const core::epoch& before,
-                    member_change_result& out) {
-  const auto& epoch = *out.epoch;
+core::move_sizes describe_batch(const wire::MemberRequest& in,
+                                const core::epoch& before,
+                                const core::epoch& epoch,
+                                const core::cluster_space& space,
+                                wire::MemberReply& out) {
   if (in.verb() == wire::MemberRequest::START_JOINS) {
     auto waiting = core::waiting_members(before);
     for (auto m : waiting)
-      out.reply.add_member_ids(core::to_string(before.members[m].id));
+      out.add_member_ids(core::to_string(before.members[m].id));
     auto have_started = core::waiting_members(epoch).size() < waiting.size();
-    out.moves = have_started
-                  ? core::moves_of_change(epoch, epoch.changes.front().member)
-                  : moves_of_waiting(epoch);
-    return;
+    return have_started
+             ? core::moves_of_change(epoch, epoch.changes.front().member, space)
+             : moves_of_waiting(epoch, space);
   }
+  core::move_sizes moves;
   std::string error;
   for (const auto& id :
        members_named(in, before, error).value_or(std::vector<core::uuid>{})) {
-    out.reply.add_member_ids(core::to_string(id));
-    if (out.moves.empty())
-      out.moves = core::moves_of_change(epoch, id);
+    out.add_member_ids(core::to_string(id));
+    if (moves.empty())
+      moves = core::moves_of_change(epoch, id, space);
   }
+  return moves;
 }
 
 } // namespace
@@ -150,13 +154,12 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
   return std::move(*change);
 }
 
-member_change_result describe_member_change(const wire::MemberRequest& in,
-                                            const epoch_outcome& outcome,
-                                            uint64_t seed_hash) {
-  member_change_result result;
-  auto& out = result.reply;
-  auto& epoch = result.epoch;
-  epoch = outcome.made;
+wire::MemberReply describe_member_change(const wire::MemberRequest& in,
+                                         const epoch_outcome& outcome,
+                                         uint64_t seed_hash,
+                                         const core::cluster_space& space) {
+  wire::MemberReply out;
+  auto epoch = outcome.made;
   if (!epoch && outcome.before && is_repeated_join(in, *outcome.before)) {
     // The reply to the first attempt was lost.
     epoch = outcome.before;
@@ -170,14 +173,15 @@ member_change_result describe_member_change(const wire::MemberRequest& in,
   if (!epoch) {
     if (outcome.before && brings_a_node(in))
       explain_failed_join(in, outcome, out);
-    return result;
+    return out;
   }
   if (in.verb() >= wire::MemberRequest::PAUSE_SCALING
       && in.verb() <= wire::MemberRequest::END_SCALING)
-    return result;
+    return out;
   if (is_batch_verb(in)) {
-    describe_batch(in, *outcome.before, result);
-    return result;
+    auto moves = describe_batch(in, *outcome.before, *epoch, space, out);
+    *out.mutable_moves() = to_wire(moves, *epoch);
+    return out;
   }
   if (brings_a_node(in) && !in.dry_run()) {
     out.set_epoch(core::encode(*epoch));
@@ -188,13 +192,14 @@ member_change_result describe_member_change(const wire::MemberRequest& in,
       || in.verb() == wire::MemberRequest::ACCEPT_LOSS) {
     // Partitions can be refounded without a membership change.
     if (epoch->changes.empty())
-      return result;
+      return out;
     add_losses(*epoch, out);
     member = epoch->changes.front().member;
   }
   out.set_member_id(core::to_string(member));
-  result.moves = core::moves_of_change(*epoch, member);
-  return result;
+  *out.mutable_moves()
+    = to_wire(core::moves_of_change(*epoch, member, space), *epoch);
+  return out;
 }
 
 } // namespace covey

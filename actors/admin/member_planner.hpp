@@ -6,7 +6,6 @@
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/core/cluster/changes/replacement_pace.hpp"
 #include "covey/core/cluster/changes/vacancies.hpp"
-#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>
@@ -40,16 +39,9 @@ private:
   size_t table_size_ = 0;
 };
 
-struct member_change_result {
-  /// Complete except for the moves, whose sizes the caller estimates.
-  wire::MemberReply reply;
-  /// The epoch that contains the change; null on failure.
-  epoch_ptr epoch;
-  core::move_counts moves;
-};
-
-member_change_result describe_member_change(const wire::MemberRequest& in,
-                                            const epoch_outcome& outcome,
-                                            uint64_t seed_hash);
+wire::MemberReply describe_member_change(const wire::MemberRequest& in,
+                                         const epoch_outcome& outcome,
+                                         uint64_t seed_hash,
+                                         const core::cluster_space& space);
 
 } // namespace covey

@@ -3,11 +3,14 @@
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/actors/admin/upgrade_changes.hpp"
+#include "covey/actors/node/cluster_load.hpp"
 #include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/cluster/scaling/scaling_basis.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/member_changes.hpp"
+#include "covey/messages/status/balance_status.hpp"
 #include "covey/messages/status/trigger_reports.hpp"
 
 #include <algorithm>
@@ -71,6 +74,8 @@ void report_member(const cluster_snapshot& cluster, core::member_index m,
   row.set_rack(member.rack);
   row.set_data_centre(member.data_centre);
   row.set_weight(member.weight);
+  if (member.ring_share != core::full_ring_share)
+    row.set_ring_share_percent(core::ring_share_percent(member));
   row.set_up(m == cluster.node.self || peer.up);
   row.set_round_trip_us(peer.round_trip_us);
   const auto& stored = cluster.view.keyspaces();
@@ -297,7 +302,40 @@ void report_triggers(const node_context& node, const core::epoch& epoch,
   });
 }
 
+void report_room(const cluster_snapshot& cluster, wire::StatusReply& out) {
+  auto problems = *cluster.node.cluster.moves.room_problems.lock();
+  *out.mutable_room_problems() = {problems.begin(), problems.end()};
+  if (cluster.view.change() == nullptr)
+    return;
+  auto size = core::size_of_active_change(
+    cluster.view, cluster_space_of(cluster.node, cluster.view));
+  out.mutable_changes(0)->set_partitions(size.partitions);
+  out.mutable_changes(0)->set_bytes(size.bytes);
+}
+
 } // namespace
+
+void advise_on_scaling(const wire::ScalingQuestion& in,
+                       const cluster_snapshot& cluster,
+                       wire::StatusReply& out) {
+  const auto& epoch = cluster.view.epoch();
+  auto basis
+    = core::parse_scaling_basis(in.basis()).value_or(core::scaling_basis{});
+  auto loads = node_loads_of(cluster.node, cluster.view);
+  add_leader_loads(in.balance(), epoch, loads);
+  core::scaling_outlook outlook;
+  outlook.hours = basis.hours;
+  outlook.space = cluster_space_of(cluster.node, cluster.view);
+  outlook.missing_copy = in.balance().missing_copy();
+  auto advice = core::advise(epoch, loads, basis.goals, outlook);
+  auto& to = *out.mutable_scaling()->mutable_advice();
+  to.set_what(static_cast<uint32_t>(advice.what));
+  to.set_data_centre(advice.data_centre);
+  to.set_rack(advice.rack);
+  to.set_nodes(advice.nodes);
+  to.set_member(epoch.members[advice.who].name);
+  to.set_why(advice.why);
+}
 
 wire::StatusReply status_report(const cluster_snapshot& cluster,
                                 const statistic_list& engine,
@@ -317,6 +355,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   report_keyspaces(epoch, cluster.node.cluster.meters, out);
   report_partitions(cluster, out);
   to_wire(epoch, out);
+  report_room(cluster, out);
   *out.mutable_upgrade() = upgrade_status(cluster);
   report_scaling(*node.cluster.scaling(), out);
   out.mutable_balance()->MergeFrom(

@@ -147,7 +147,11 @@ wire::UserReply export_configuration(const wire::UserRequest& in,
   for (const auto& [name, value] : std::exchange(epoch.settings, {}))
     (*out.mutable_settings())[name] = value;
   epoch.version = 0;
-  // No plan depends on this mark, and the command of 0.6.0 cannot read it.
+  // No plan depends on these marks, and the command of 0.6.0 cannot read them.
+  for (auto& m : epoch.members) {
+    m.is_autoscaled = false;
+    m.ring_share = m.next_ring_share = core::full_ring_share;
+  }
   for (auto& ks : epoch.keyspaces)
     ks.has_default_replication = false;
   out.set_epoch(core::encode(epoch));

@@ -42,7 +42,7 @@ struct cache_view {
 };
 
 struct cache_settings {
-  size_t max_value_bytes = 1 << 20;
+  core::live_value<size_t> max_value_bytes = 1 << 20;
   /// Under a memory limit, caches that grow beyond this in total are logged.
   uint64_t room_mb = 0;
   /// memcached.cache-timeout-ms.

@@ -1,5 +1,6 @@
 #include "covey/actors/cluster/epoch_keeper.hpp"
 
+#include "covey/actors/node/cluster_load.hpp"
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
@@ -105,7 +106,8 @@ void epoch_keeper_state::receive(const gossip_frame& in) {
 
 core::changed_epoch
 epoch_keeper_state::next_with(const core::epoch_change& change) const {
-  return core::make_next(version_.with_version(*store_.newest()), change);
+  return core::make_next(version_.with_version(*store_.newest()), change,
+                         cluster_space_of(*cx_.node, *cx_.node->newest_view()));
 }
 
 void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {

@@ -140,7 +140,7 @@ core::move_state gossiper_state::moving() {
   const auto& progress = node->statistics.moves;
   out.slots = progress.slots;
   out.slots_done = progress.slots_done;
-  out.bytes = progress.bytes;
+  out.bytes = progress.bytes + x.partition_bytes;
   out.settled = settled->look(out.adopted, !keeps_for_removed(), now_ms());
   return out;
 }

@@ -38,7 +38,7 @@ Message handshake_message(const link_context& cx, uint64_t session) {
   out.set_reads_compact(true);
   out.set_has_surveyor(true);
   out.set_workers(node.worker.count());
-  out.set_has_bus(node.redis_port != 0);
+  out.set_has_bus(true);
   out.set_newest_version(core::newest_epoch_format);
   out.set_offered_version(node.cluster.version.offered());
   for (const auto& inc : node.disk.incarnations)

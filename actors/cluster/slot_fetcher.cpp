@@ -54,6 +54,7 @@ void slot_fetcher::restart() {
   auto& shown = cx_.node->statistics.moves;
   shown.slots = shown.slots_done = 0;
   shown.records = shown.bytes = shown.stuck = 0;
+  cx_.node->cluster.moves.partition_bytes = 0;
   if (cx_.view->change() == nullptr)
     return;
   if (cx_.gained.empty())

@@ -1,14 +1,13 @@
 #include "covey/actors/cluster/slot_mover.hpp"
 
+#include "covey/actors/cluster/change_proposer.hpp"
 #include "covey/actors/cluster/damage_fetcher.hpp"
 #include "covey/actors/node/timeouts.hpp"
-#include "covey/core/cluster/changes/default_replication.hpp"
-#include "covey/core/cluster/changes/join_gatherer.hpp"
 #include "covey/core/cluster/rebalancing/former_slots.hpp"
 
 namespace covey {
 
-/// Passes messages to the parts, and proposes the steps of membership changes.
+/// Passes messages to the parts, and hands off former slots.
 class slot_mover_state {
 public:
   explicit slot_mover_state(mover_context cx) : cx_(std::move(cx)) {
@@ -51,7 +50,7 @@ public:
       [this](tick_atom) {
         fetcher_.tick();
         damage_.tick();
-        propose_step();
+        proposer_.tick();
         search_former_slots();
         remove_former_slots();
       },
@@ -59,89 +58,16 @@ public:
   }
 
 private:
-  static constexpr std::chrono::seconds keeper_timeout{10};
   /// Former slots that are being deleted at once, without client load.
   static constexpr size_t max_removals = 16;
 
   void adopt(view_ptr next) {
     fetcher_.adopt(std::move(next));
-    joins_.adopt(cx_.view->epoch(), cx_.now_ms());
-    is_growth_due_ = core::is_growth_due(cx_.view->epoch());
+    proposer_.adopt();
     former_.restart();
     // Assume that there are former slots until a search shows otherwise.
     if (auto& since = cx_.node->cluster.moves.left_over_since_ms; since == 0)
       since = cx_.node->date_us() / 1000;
-  }
-
-  /// A change that waits for a member would block all later ones.
-  bool are_all_up() const {
-    for (core::member_index m = 0; m < cx_.view->members(); ++m)
-      if (m != cx_.me && core::holds_slots(cx_.view->at(m)) && !cx_.may_ask(m))
-        return false;
-    return true;
-  }
-
-  /// Starts waiting joins or the growth of a default replication, or finishes
-  /// or postpones the active change.
-  std::optional<core::epoch_change> due_step() {
-    auto is_up = [this](core::member_index m) {
-      return cx_.may_ask(m) && cx_.liveness->is_met(m);
-    };
-    auto batch = joins_.due(is_up, cx_.now_ms());
-    const auto* change = cx_.view->change();
-    if (!batch && is_growth_due_ && are_all_up())
-      return core::grow_replication{};
-    if (change == nullptr)
-      return batch;
-    const auto& x = cx_.node->cluster.moves;
-    core::move_state own;
-    own.adopted = *std::min_element(x.adopted.begin(), x.adopted.end());
-    own.copied = x.copied;
-    own.configured = x.configured;
-    auto state_of = [&](core::member_index m) {
-      return m == cx_.me ? own : cx_.liveness->moving(m);
-    };
-    if (core::may_end(*cx_.view, cx_.moves, state_of))
-      return core::finish_change{change->member, change->since};
-    if (core::has_to_make_way(*cx_.view, cx_.moves, state_of))
-      return core::make_way{change->member, change->since};
-    return std::nullopt;
-  }
-
-  void propose_step() {
-    if (proposing_)
-      return;
-    auto step = core::votes(cx_.view->at(cx_.me)) ? due_step() : std::nullopt;
-    if (!step) {
-      propose_at_ms_ = 0;
-      return;
-    }
-    // Voters take turns, because concurrent proposals would conflict and the
-    // first voter may be cut off from the majority.
-    if (propose_at_ms_ == 0) {
-      propose_at_ms_ = cx_.now_ms();
-      for (core::member_index m = 0; m < cx_.me; ++m)
-        if (core::votes(cx_.view->at(m)) && cx_.may_ask(m))
-          propose_at_ms_ += cx_.config.retry_ms;
-    }
-    if (cx_.now_ms() < propose_at_ms_)
-      return;
-    proposing_ = true;
-    epoch_proposal what;
-    what.change = std::move(*step);
-    auto done = [this](const caf::error&) {
-      proposing_ = false;
-      propose_at_ms_ = cx_.now_ms() + 4 * cx_.config.retry_ms;
-    };
-    auto decided = [this, done](const epoch_outcome& outcome) {
-      if (outcome.code != errc::none)
-        cx_.node->log->info(
-          "slot-mover: cannot advance the cluster change yet: {}",
-          outcome.text);
-      done({});
-    };
-    cx_.self->request(cx_.with.keeper, keeper_timeout, std::move(what))
-      .then(decided, done);
   }
 
   void search_former_slots() {
@@ -192,10 +118,7 @@ private:
   slot_fetcher fetcher_{cx_};
   damage_fetcher damage_{cx_, fetcher_};
   core::former_slots former_{cx_};
-  core::join_gatherer joins_{cx_.config.join_window_ms};
-  bool is_growth_due_ = false;
-  bool proposing_ = false;
-  uint64_t propose_at_ms_ = 0;
+  change_proposer proposer_{cx_};
 };
 
 slot_mover_actor::behavior_type

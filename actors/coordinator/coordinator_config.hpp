@@ -36,7 +36,7 @@ struct coordinator_config {
   core::live_value<uint32_t> digest_above_bytes = 1024;
   /// Repairs under way that no client waits for.
   size_t max_background_repairs = 256;
-  size_t max_value_bytes = 1 << 20;
+  core::live_value<size_t> max_value_bytes = 1 << 20;
   planted_bug planted = planted_bug::none;
 };
 

@@ -198,7 +198,7 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     return errc::value_too_large;
   }
   // A restored record includes siblings, and a command may carry two values.
-  auto limit = config_.max_value_bytes;
+  size_t limit = config_.max_value_bytes;
   // A mergeable set or hash may be as large as a record; the shard checks it.
   if (op.is<client_restore>()
       || (ks.is_mergeable() && op.is<client_put>()

@@ -32,10 +32,10 @@ struct gateway_config {
   /// A session with a backlog is closed after this long without progress.
   uint64_t client_patience_us = 30'000'000;
   uint32_t max_clients = 10'000;
-  size_t max_key_bytes = 1'024;
-  size_t max_value_bytes = 1 << 20;
+  core::live_value<size_t> max_key_bytes = 1'024;
+  core::live_value<size_t> max_value_bytes = 1 << 20;
   /// Total size of all siblings of a key.
-  size_t max_record_bytes = 4 << 20;
+  core::live_value<size_t> max_record_bytes = 4 << 20;
   uint32_t max_page_bytes = 1 << 20;
   core::live_value<uint64_t> default_timeout_us = 5'000'000;
   uint64_t max_timeout_us = 600'000'000;

@@ -521,6 +521,7 @@ partition_host_actor::behavior_type partition_host_state::start(
     replicas.raft.planted = core::raft::planted_bug::reuse_stale_term;
   if (is_planted(config.planted, planted_bug::ignore_fitness))
     replicas.raft.planted = core::raft::planted_bug::ignore_fitness;
+  replicas.copied_bytes = {node, &node->cluster.moves.partition_bytes};
   // The first host that this process starts chooses for all.
   uint64_t unset = 0;
   if (!is_planted(config.planted, planted_bug::share_boot_generation))

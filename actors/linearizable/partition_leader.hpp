@@ -53,6 +53,8 @@ class partition_leader {
 public:
   struct services {
     partition_store& store;
+    /// As in `replica_set_options`.
+    std::atomic<uint64_t>& copied_bytes;
     job_queue& jobs;
     const core::executor_options& execution;
     /// Called on the host after a helper's run, even if the leader is gone.

@@ -70,6 +70,14 @@ void partition_replica::write(bool may_send_pages, bool may_postpone) {
   output_ = raft_.take_output(may_send_pages, may_postpone,
                               host_.store.rows().has_room_for_piece());
   host_.store.write(space_, output_);
+  for (const auto& step : output_.copy.steps)
+    host_.copied_bytes += step.page.size();
+  // A new replica of a young partition gets its log instead of a snapshot.
+  if (const auto& group = raft_.group();
+      !output_.appended.empty()
+      && !group.entries.config().has_voter(group.self))
+    for (const auto& entry : output_.appended)
+      host_.copied_bytes += entry.effects.size();
 }
 
 core::raft::output&

@@ -66,7 +66,12 @@ core::host_context context_of(const core::placed_keyspace& ks,
                            ? result.root_slot
                            : core::first_slot_of_partition(ks, id.index + 1)};
   result.limits = options.limits;
-  result.limits.key_bytes = core::key_limit(result.limits.key_bytes, ks);
+  result.limits.key_bytes = core::key_limit(options.key_bytes, ks);
+  result.limits.value_bytes = options.value_bytes;
+  result.limits.bytes_returned = options.bytes_returned;
+  // An element is held twice: as it was read, and in the result.
+  result.limits.bytes_held
+    = std::max(result.limits.bytes_held, 2 * result.limits.bytes_returned);
   result.eviction = room_of(ks, id, now);
   if (now.quotas != nullptr) {
     result.over_quota = now.quotas->size_rejections(ks);
@@ -120,6 +125,7 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
   : options_(options), voter_(core::voter_of(view->at(self))), random_(seed),
     store_(engine, options.share, options.rows),
     services_{store_,
+              *options_.copied_bytes,
               jobs,
               options.execution,
               [this](core::partition_id id, bool was_long) {

@@ -21,6 +21,13 @@ struct replica_set_options {
   core::raft::options raft;
   core::executor_options execution;
   core::operation_limits limits;
+  /// The cluster's limits, which replace those in `limits`.
+  core::live_value<size_t> key_bytes = limits.key_bytes;
+  core::live_value<size_t> value_bytes = limits.value_bytes;
+  core::live_value<size_t> bytes_returned = limits.bytes_returned;
+  /// Gets the bytes that new replicas receive.
+  std::shared_ptr<std::atomic<uint64_t>> copied_bytes
+    = std::make_shared<std::atomic<uint64_t>>();
   applied_rows_options rows;
   /// That many long operations of a host run at once.
   size_t long_operations = 2;

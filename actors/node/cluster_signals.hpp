@@ -138,6 +138,13 @@ struct move_signals {
   /// How often request latency has risen during rebalancing.
   /// Written by: the `latency_publisher` of each worker.
   std::atomic<uint32_t> slowed{0};
+  /// The bytes of partitions that this node has received for new replicas since
+  /// the active change began.
+  /// Written by: the partition hosts, and the slot mover, which resets it.
+  std::atomic<uint64_t> partition_bytes{0};
+  /// Which joins and changes wait for disk space, with the remedy.
+  /// Written by: the slot mover.
+  guarded<std::vector<std::string>> room_problems;
 };
 
 /// Every member is safe to use from any thread.

@@ -51,6 +51,9 @@ struct node_identity {
   uint64_t configured_hash = 0;
   /// As the node's settings name them.
   core::port_keyspaces ports;
+  /// It counts the sizes of its data, so the planner can place replicas by
+  /// room.
+  bool counts_data = false;
   /// The configured keyspaces whose replication no setting names.
   std::set<std::string> default_replications;
 

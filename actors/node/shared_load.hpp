@@ -20,11 +20,13 @@ public:
     disk_free_ = x.disk_free;
     may_scale_ = x.may_scale;
     disk_room_ = x.disk_room;
+    disk_capacity_ = x.disk_capacity;
     known_ = x.known;
   }
   core::told_load get() const {
-    return {known_,     busy_permille_, requests_per_s_, p99_us_,
-            disk_used_, disk_free_,     may_scale_,      disk_room_};
+    return {known_,     busy_permille_, requests_per_s_,
+            p99_us_,    disk_used_,     disk_free_,
+            may_scale_, disk_room_,     disk_capacity_};
   }
 
 private:
@@ -36,6 +38,7 @@ private:
   std::atomic<uint64_t> disk_free_{0};
   std::atomic<bool> may_scale_{false};
   std::atomic<uint64_t> disk_room_{UINT64_MAX};
+  std::atomic<uint64_t> disk_capacity_{0};
 };
 
 } // namespace covey

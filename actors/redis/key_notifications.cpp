@@ -67,7 +67,7 @@ void key_notifications::handle(peer_id from, const core::bus_record& x) {
   settle();
 }
 
-/// Such a member has no Redis port, is stalled, or has neither a link nor a
+/// Such a member is stalled, has no bus in release 0.6.0, or has no link and no
 /// relay for its changes. Even without a link it may lead, and serve the reads
 /// of this node.
 bool key_notifications::has_silent_member() const {

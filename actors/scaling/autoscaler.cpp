@@ -1,5 +1,6 @@
 #include "covey/actors/scaling/autoscaler.hpp"
 
+#include "covey/actors/node/cluster_load.hpp"
 #include "covey/actors/scaling/utilisation.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
@@ -12,8 +13,12 @@ namespace covey {
 
 namespace {
 
-/// Disks fill slowly, and asking for it takes the flusher's time.
-constexpr uint32_t looks_a_disk = 6;
+/// Asking for the disk's figures takes the flusher's time, so they are read
+/// rarely, and sooner only if the room has changed by a part of the data.
+constexpr uint64_t disk_look_ms = 60'000;
+constexpr uint64_t min_disk_look_ms = 1'000;
+constexpr uint64_t min_room_change = 4 << 20;
+constexpr uint64_t room_changes_per_data = 50;
 constexpr uint64_t decision_us = 5'000'000;
 constexpr auto keeper_grace = std::chrono::seconds{1};
 constexpr size_t max_news = 20;
@@ -26,19 +31,6 @@ uint32_t narrow(uint64_t x) {
 
 uint32_t to_permille(double share) {
   return static_cast<uint32_t>(std::lround(1000 * share));
-}
-
-core::node_load load_of(core::member_index m, const core::told_load& told) {
-  core::node_load result;
-  result.who = m;
-  result.tells = told.known;
-  result.busy = told.busy_permille / 1000.0;
-  result.requests_per_s = told.requests_per_s;
-  result.p99_us = told.p99_us;
-  result.disk_used = told.disk_used;
-  result.disk_free = told.disk_free;
-  result.may_scale = told.may_scale;
-  return result;
 }
 
 } // namespace
@@ -87,16 +79,12 @@ void autoscaler_state::look_for_program() {
 
 void autoscaler_state::tick() {
   auto now = now_ms();
+  ask_disk_if_due();
   if (now < next_ms_)
     return;
   // It did not run for long, and may not know yet that another has taken over.
   auto was_away = next_ms_ != 0 && now > next_ms_ + config.every_ms + away_ms;
   next_ms_ = now + config.every_ms;
-  if (disk_in_ == 0) {
-    disk_in_ = looks_a_disk;
-    ask_disk();
-  }
-  --disk_in_;
   measure();
   if (!config.program) {
     report_.why = core::no_scaling_program;
@@ -106,22 +94,38 @@ void autoscaler_state::tick() {
   }
 }
 
-void autoscaler_state::ask_disk() {
+void autoscaler_state::ask_disk_if_due() {
+  auto now = now_ms();
+  const uint64_t room = node->disk.room;
+  auto used = node->cluster.peers[node->self].told.get().disk_used;
+  auto has_changed = std::max(room, asked_room_) - std::min(room, asked_room_)
+                     > std::max(min_room_change, used / room_changes_per_data);
+  if (asked_disk_ms_
+      && now
+           < *asked_disk_ms_ + (has_changed ? min_disk_look_ms : disk_look_ms))
+    return;
+  asked_disk_ms_ = now;
+  asked_room_ = room;
   self->request(flusher, std::chrono::seconds(5), stats_atom::value)
     .then(
       [this](const statistic_list& engine) {
+        auto& shared = node->cluster.peers[node->self].told;
+        auto told = shared.get();
         uint64_t reusable = 0;
         for (const auto& [figure, value] : engine.values)
           if (figure == "table_bytes")
-            disk_used_ = value;
+            told.disk_used = value;
           else if (figure == "disk_free_bytes")
-            disk_free_ = value;
+            told.disk_free = value;
+          else if (figure == "disk_capacity_bytes")
+            told.disk_capacity = value;
           else if (figure == "reusable_bytes")
             reusable = value;
         // Files keep their size when slots move away.
-        reusable = std::min(reusable, disk_used_);
-        disk_used_ -= reusable;
-        disk_free_ += reusable;
+        reusable = std::min(reusable, told.disk_used);
+        told.disk_used -= reusable;
+        told.disk_free += reusable;
+        shared.set(told);
       },
       [](const caf::error&) {
         // It is asked again.
@@ -137,13 +141,11 @@ void autoscaler_state::measure() {
   if (measured_ms_ != 0 && ms > 0) {
     auto busy = utilisation_between(process_, process, ms);
     report_workers(busy.workers);
-    core::told_load told;
+    auto told = node->cluster.peers[node->self].told.get();
     told.known = true;
     told.busy_permille = to_permille(busy.node);
     told.requests_per_s = narrow((requests - requests_) * 1000 / ms);
     told.p99_us = narrow(node->worker.peak(&node_counters::p99_us));
-    told.disk_used = disk_used_;
-    told.disk_free = disk_free_;
     told.may_scale = static_cast<bool>(config.program);
     node->cluster.peers[node->self].told.set(told);
   }
@@ -165,24 +167,6 @@ void autoscaler_state::report_workers(const std::vector<double>& busy) {
   next_notice_ms_ = now_ms() + hot_worker_notice_ms;
 }
 
-std::vector<core::node_load> autoscaler_state::loads() const {
-  std::vector<core::node_load> result;
-  result.reserve(view->members());
-  for (core::member_index m = 0; m < view->members(); ++m) {
-    if (!core::holds_slots(view->at(m)))
-      continue;
-    const auto& peer = node->cluster.peers[m];
-    auto health = static_cast<core::health>(peer.health.load());
-    auto x = load_of(m, peer.told.get());
-    x.up = m == node->self || health == core::health::up;
-    x.down = is_down(m);
-    result.push_back(x);
-  }
-  add_leader_loads(*node->cluster.partition_hosts.balance.lock(), view->epoch(),
-                   result);
-  return result;
-}
-
 bool autoscaler_state::is_down(core::member_index m) const {
   return m != node->self
          && static_cast<core::health>(node->cluster.peers[m].health.load())
@@ -190,9 +174,12 @@ bool autoscaler_state::is_down(core::member_index m) const {
 }
 
 core::scaling_look autoscaler_state::look() {
-  core::scaling_look result{now_ms() / 1000, node->date_us() / 1'000'000,
-                            view->epoch(),   node->self,
-                            loads(),         random()};
+  core::scaling_look result{
+    now_ms() / 1000, node->date_us() / 1'000'000, view->epoch(),
+    node->self,      node_loads_of(*node, *view), random()};
+  auto balance = *node->cluster.partition_hosts.balance.lock();
+  add_leader_loads(balance, view->epoch(), result.load);
+  result.missing_copy = balance.missing_copy();
   for (core::member_index m = 0; m < view->members(); ++m)
     if (view->at(m).state != core::member_state::removed && is_down(m))
       result.down.push_back(m);
@@ -200,7 +187,9 @@ core::scaling_look autoscaler_state::look() {
 }
 
 void autoscaler_state::act() {
-  auto step = scaler->look(look());
+  auto now = look();
+  now.space = cluster_space_of(*node, *view);
+  auto step = scaler->look(now);
   report_.why = scaler->why();
   if (step.change)
     propose(std::move(*step.change));

@@ -49,22 +49,20 @@ private:
   void measure();
   /// Publishes the utilisation by worker, and logs if one worker is hot.
   void report_workers(const std::vector<double>& busy);
-  void ask_disk();
+  void ask_disk_if_due();
   /// Warns if there is none.
   void look_for_program();
   void act();
   core::scaling_look look();
-  std::vector<core::node_load> loads() const;
   bool is_down(core::member_index m) const;
   void propose(core::epoch_change change);
   void call(core::scaling_call what);
   void report();
 
   uint64_t next_ms_ = 0;
-  /// Looks until the disk is looked at again.
-  uint32_t disk_in_ = 0;
-  uint64_t disk_used_ = 0;
-  uint64_t disk_free_ = 0;
+  /// When the disk's figures were last asked for, and its room then.
+  std::optional<uint64_t> asked_disk_ms_;
+  uint64_t asked_room_ = 0;
   /// When it was measured last; 0: never.
   uint64_t measured_ms_ = 0;
   process_time process_;

@@ -1,6 +1,8 @@
 #include "covey/actors/scaling/balancer.hpp"
 
 #include "covey/actors/node/clock_ms.hpp"
+#include "covey/actors/node/cluster_load.hpp"
+#include "covey/core/cluster/changes/ring_shares.hpp"
 #include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
@@ -57,7 +59,11 @@ void balancer_state::begin_round(const view_ptr& view) {
     return ks.instance != 0;
   });
   auto planner = planning_member(*view);
-  if (!has_partitions || planner != node_->self) {
+  // The autoscaler needs to know whether data is short of copies.
+  if (planner != node_->self
+      || !(has_partitions || view->epoch().scales.who
+           || core::may_need_other_shares(view->epoch(),
+                                          cluster_space_of(*node_, *view)))) {
     history_ = {};
     return publish({}, view->at(planner).name);
   }
@@ -78,19 +84,17 @@ void balancer_state::plan(const view_ptr& view, const cluster_survey& survey) {
   // An earlier survey may describe other partitions under the same names.
   if (survey.status.epoch_number() != view->id().number)
     return;
-  auto in = balance_input_of(survey, *view);
-  for (core::member_index m = 0; m < view->members(); ++m)
-    in.members[m].disk_room = m == node_->self
-                                ? node_->disk.room.load()
-                                : node_->cluster.peers[m].told.get().disk_room;
+  auto in = balance_input_of(survey, *view, cluster_space_of(*node_, *view));
   history_.update(*view, in, now_ms());
   auto result = core::plan_balance(*view, in);
   wire::BalanceStatus status;
   describe_plan(result, *view, in, status);
-  if (result.change && !refusal_.empty())
+  status.set_missing_copy(missing_copy_in(survey));
+  auto proposes = result.change || result.adjusts_shares;
+  if (proposes && !refusal_.empty())
     status.set_waiting(refusal_);
   publish(std::move(status), node_->me().name);
-  if (result.change)
+  if (proposes)
     propose(view, result);
 }
 
@@ -98,7 +102,10 @@ void balancer_state::propose(const view_ptr& view,
                              const core::balance_plan& plan) {
   is_waiting_for_reply_ = true;
   epoch_proposal proposal;
-  proposal.change = plan.change.value();
+  if (plan.change)
+    proposal.change = *plan.change;
+  else
+    proposal.change = core::adjust_ring_shares{};
   self_->request(keeper_, balance_request_timeout, std::move(proposal))
     .then(
       [this, view, plan](const epoch_outcome& outcome) {

@@ -286,7 +286,7 @@ uint64_t local_writer::next_timestamp(const put_attempt& attempt,
 std::string local_writer::check_size(const located_op& at,
                                      const core::record& record,
                                      size_t old_bytes) {
-  auto limit = context_.config.max_record_bytes;
+  size_t limit = context_.config.max_record_bytes;
   auto bytes = value_bytes(record);
   // Shrinking a record is always allowed.
   if (bytes <= old_bytes || bytes <= limit / 2)

@@ -35,9 +35,9 @@ struct storage_shard_config {
   size_t max_key_bytes = 1024;
   core::live_value<uint32_t> max_siblings = 64;
   /// Limit on one value in a mergeable keyspace.
-  size_t max_value_bytes = 1 << 20;
+  core::live_value<size_t> max_value_bytes = 1 << 20;
   /// Limit on the total size of a key's siblings.
-  size_t max_record_bytes = 4 << 20;
+  core::live_value<size_t> max_record_bytes = 4 << 20;
   /// After this delay, a put may have been retried on another replica.
   core::live_value<uint64_t> put_patience_us = 100'000;
   /// Writes are rejected while more than this is committed but not flushed.

@@ -45,6 +45,8 @@ bool includes(const wire::MemberChange& x, const std::string& name,
 } // namespace
 
 std::string change_text(const wire::MemberChange& x) {
+  if (x.for_room())
+    return "slots move to disks with more room";
   if (x.members_size() > 1)
     return x.member() + batch_text(x);
   switch (static_cast<core::change_kind>(x.kind())) {
@@ -74,6 +76,8 @@ std::string change_state_text(const wire::StatusReply& s, int index) {
   if (s.changes(index).waiting()
       && (s.joins_held() || s.join_doubts_size() > 0))
     return "held until 'covey joins start'";
+  if (s.changes(index).waiting() && s.room_problems_size() > 0)
+    return "held for lack of disk space";
   if (index > 0)
     return "queued behind the change to " + s.changes(0).member();
   return s.changes(0).waiting() ? "waiting for all new nodes to be up"
@@ -100,6 +104,10 @@ change_progress::change_progress(std::string keyspace,
 
 copied_slots copied_in(const wire::StatusReply& s) {
   copied_slots result;
+  if (s.changes_size() > 0) {
+    result.partitions = s.changes(0).partitions();
+    result.expected_bytes = s.changes(0).bytes();
+  }
   for (const auto& m : s.members()) {
     result.slots += m.slots_to_copy();
     result.done += m.slots_copied();
@@ -112,8 +120,16 @@ copied_slots copied_in(const wire::StatusReply& s) {
 }
 
 std::string copied_text(const copied_slots& x) {
-  auto result = std::to_string(x.done) + " of " + std::to_string(x.slots)
-                + " slots, " + show_bytes(x.bytes);
+  std::string result;
+  if (x.slots != 0 || x.partitions == 0)
+    result
+      = std::to_string(x.done) + " of " + std::to_string(x.slots) + " slots, ";
+  if (x.partitions != 0)
+    result += std::to_string(x.partitions)
+              + (x.partitions == 1 ? " partition, " : " partitions, ");
+  result += show_bytes(x.bytes);
+  if (x.expected_bytes > x.bytes)
+    result += " of about " + show_bytes(x.expected_bytes);
   if (x.set_mb_per_s != 0)
     result += " (rate set to " + std::to_string(x.set_mb_per_s) + " MB/s)";
   return result;
@@ -189,7 +205,8 @@ change_progress::phase change_progress::update(const wire::StatusReply& s,
 
 void change_progress::measure(const copied_slots& now, uint64_t now_ms) {
   // The members' figures begin anew with each change.
-  if (first_ms_ == 0 || now.slots != last_.slots || now.done < last_.done) {
+  if (first_ms_ == 0 || now.slots != last_.slots || now.done < last_.done
+      || now.bytes < last_.bytes) {
     first_ = now;
     first_ms_ = now_ms;
   }
@@ -213,22 +230,27 @@ std::string change_progress::text() const {
   if (is_leaderless_)
     return "waiting for a partition that has no leader; see 'covey status'";
   // All done and nothing done since we look: that was the change before.
-  if (last_.slots == 0
-      || (last_.done >= last_.slots && last_.done == first_.done))
+  if (last_.partitions == 0
+      && (last_.slots == 0
+          || (last_.done >= last_.slots && last_.done == first_.done)))
     return "starting to rebalance";
   auto result = copied_text(last_);
   auto took_ms = last_ms_ - first_ms_;
-  if (last_.done >= last_.slots)
-    return result + ", finishing";
-  if (took_ms < least_ms || last_.done <= first_.done)
+  // Partitions have no slots to count.
+  auto by_bytes = last_.partitions != 0;
+  auto all = by_bytes ? last_.expected_bytes : last_.slots;
+  auto done = by_bytes ? last_.bytes : last_.done;
+  auto done_at_first = by_bytes ? first_.bytes : first_.done;
+  if (done >= all)
+    return last_.done >= last_.slots ? result + ", finishing" : result;
+  if (took_ms < least_ms || done <= done_at_first)
     return result;
-  result += ", "
-            + show_bytes((last_.bytes - std::min(first_.bytes, last_.bytes))
-                         * 1000 / took_ms)
-            + "/s";
-  auto left_s
-    = (last_.slots - last_.done) * took_ms / (last_.done - first_.done) / 1000;
-  return result + ", about " + show_seconds(left_s) + " left";
+  result
+    += ", " + show_bytes((last_.bytes - first_.bytes) * 1000 / took_ms) + "/s";
+  auto left_s = static_cast<double>(all - done) * static_cast<double>(took_ms)
+                / static_cast<double>(done - done_at_first) / 1000;
+  return result + ", about " + show_seconds(static_cast<uint64_t>(left_s))
+         + " left";
 }
 
 } // namespace covey::client

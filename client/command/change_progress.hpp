@@ -28,11 +28,15 @@ struct copied_slots {
   uint64_t bytes = 0;
   /// The least that an operator has set for those that copy still; 0: nothing.
   uint32_t set_mb_per_s = 0;
+  /// The new replicas of partitions. `bytes` includes their copies.
+  uint64_t partitions = 0;
+  uint64_t expected_bytes = 0;
 };
 
 copied_slots copied_in(const wire::StatusReply& s);
 
-/// "1200 of 4096 slots, 12.1 MB", and " (rate set to 5 MB/s)" if it was.
+/// "1200 of 4096 slots, 2 partitions, 12.1 MB of about 40.0 MB", and " (rate
+/// set to 5 MB/s)" if it was.
 std::string copied_text(const copied_slots& x);
 
 /// A change that was decided, until it is finished or given up.

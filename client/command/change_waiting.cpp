@@ -84,6 +84,7 @@ ordered_json moves_json(const move_list& moves) {
     result.push_back({{"from", move.from()},
                       {"to", move.to()},
                       {"slots", move.slots()},
+                      {"partitions", move.partitions()},
                       {"about_bytes", move.bytes()}});
   return result;
 }

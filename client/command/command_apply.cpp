@@ -13,6 +13,7 @@
 #include "covey/client/description/secret_files.hpp"
 #include "covey/client/description/user_secrets.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/ring/cluster_limits.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -163,7 +164,9 @@ private:
   void plan_settings() {
     if (opts_.apply.prunes && !wanted_.settings.empty())
       for (const auto& [name, value] : plan_->epoch().settings)
-        settings_[name].clear();
+        // The nodes would store their limits again.
+        if (!core::is_cluster_limit(name))
+          settings_[name].clear();
     for (const auto& [name, x] : wanted_.settings)
       settings_[name] = x.value;
     note(0, plan_->set_settings(settings_));

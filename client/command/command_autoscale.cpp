@@ -10,7 +10,6 @@
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
-#include "covey/messages/status/balance_status.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -24,67 +23,22 @@ using nlohmann::ordered_json;
 
 constexpr auto status_timeout = std::chrono::milliseconds{2000};
 
-struct cluster_load {
-  /// As far as the number of nodes depends on it.
-  core::epoch epoch;
-  std::vector<core::node_load> nodes;
-};
+/// The members that hold slots.
+using member_list = std::vector<wire::MemberStatus>;
 
-core::member member_of(const wire::MemberStatus& m) {
-  core::member result;
-  result.id = core::parse_uuid(m.id()).value_or(core::uuid{});
-  result.name = m.name();
-  if (auto where = parse_node_address(m.address())) {
-    result.host = where->host;
-    result.port = where->port;
-  }
-  result.rack = m.rack();
-  result.data_centre = m.data_centre();
-  result.weight = m.weight();
-  result.state = static_cast<core::member_state>(m.state());
+member_list serving_members(const wire::StatusReply& s) {
+  member_list result;
+  for (const auto& m : s.members())
+    if (m.state() != static_cast<uint32_t>(core::member_state::joining))
+      result.push_back(m);
   return result;
 }
 
-core::node_load load_of(const wire::MemberStatus& m) {
-  core::node_load result;
-  result.up = m.health() == 0;
-  result.tells = m.tells_load();
-  result.busy = m.busy_permille() / 1000.0;
-  result.requests_per_s = m.requests_per_s();
-  result.p99_us = m.p99_us();
-  result.disk_used = m.disk_used();
-  result.disk_free = m.disk_free();
-  return result;
-}
-
-cluster_load load_of(const wire::StatusReply& s) {
-  cluster_load result;
-  auto& epoch = result.epoch;
-  epoch.id = {s.epoch_generation(), s.epoch_number()};
-  epoch.cluster = s.cluster();
-  for (const auto& m : s.members()) {
-    epoch.members.push_back(member_of(m));
-    if (!core::holds_slots(epoch.members.back()))
-      continue;
-    result.nodes.push_back(load_of(m));
-    result.nodes.back().who
-      = static_cast<core::member_index>(epoch.members.size() - 1);
-  }
-  for (const auto& k : s.keyspaces()) {
-    core::keyspace x;
-    x.name = k.name();
-    x.replication
-      = core::parse_replication(k.replication()).value_or(x.replication);
-    epoch.keyspaces.push_back(std::move(x));
-  }
-  // What they are does not matter: nothing is advised meanwhile.
-  epoch.changes.resize(static_cast<size_t>(s.changes_size()));
-  return result;
-}
-
-double disk_share(const core::node_load& x) {
-  auto all = static_cast<double>(x.disk_used + x.disk_free);
-  return all == 0 ? 0 : static_cast<double>(x.disk_used) / all;
+double disk_share_of(const wire::MemberStatus& m) {
+  core::node_load load;
+  load.disk_used = m.disk_used();
+  load.disk_free = m.disk_free();
+  return core::disk_share(load);
 }
 
 /// " in data centre dc1, rack r2".
@@ -96,12 +50,13 @@ std::string place(const std::string& data_centre, const std::string& rack) {
   return result;
 }
 
-std::string advice_text(const core::epoch& x, const core::scaling_advice& a) {
-  if (a.what == core::scaling::retire)
-    return "retire " + x.members[a.who].name;
-  return a.what == core::scaling::stay
+std::string advice_text(const wire::ScalingStatus::Advice& a) {
+  auto what = static_cast<core::scaling>(a.what());
+  if (what == core::scaling::retire)
+    return "retire " + a.member();
+  return what == core::scaling::stay
            ? "no change"
-           : "add a node" + place(a.data_centre, a.rack);
+           : "add a node" + place(a.data_centre(), a.rack());
 }
 
 const char* word_of(core::scaling x) {
@@ -110,41 +65,38 @@ const char* word_of(core::scaling x) {
                                       : "stay";
 }
 
-std::string loads_text(const cluster_load& x) {
+std::string loads_text(const member_list& members) {
   table t{{"MEMBER", "DC", "RACK", "BUSY", "REQUESTS/S", "P99", "DISK"},
           {3, 4, 5, 6}};
-  for (const auto& n : x.nodes) {
-    const auto& m = x.epoch.members[n.who];
-    t.add({m.name, m.data_centre, m.rack,
-           !n.up      ? "not up"
-           : !n.tells ? "?"
-                      : percent(n.busy),
-           std::to_string(n.requests_per_s), show_microseconds(n.p99_us),
-           percent(disk_share(n))});
-  }
+  for (const auto& m : members)
+    t.add({m.name(), m.data_centre(), m.rack(),
+           m.health() != 0   ? "not up"
+           : !m.tells_load() ? "?"
+                             : percent(m.busy_permille() / 1000.0),
+           std::to_string(m.requests_per_s()), show_microseconds(m.p99_us()),
+           percent(disk_share_of(m))});
   return t.str();
 }
 
-ordered_json loads_json(const cluster_load& x) {
+ordered_json loads_json(const member_list& members) {
   auto result = ordered_json::array();
-  for (const auto& n : x.nodes)
-    result.push_back({{"name", x.epoch.members[n.who].name},
-                      {"up", n.up},
-                      {"busy", n.busy},
-                      {"requests_per_s", n.requests_per_s},
-                      {"p99_us", n.p99_us},
-                      {"disk", disk_share(n)}});
+  for (const auto& m : members)
+    result.push_back({{"name", m.name()},
+                      {"up", m.health() == 0},
+                      {"busy", m.busy_permille() / 1000.0},
+                      {"requests_per_s", m.requests_per_s()},
+                      {"p99_us", m.p99_us()},
+                      {"disk", disk_share_of(m)}});
   return result;
 }
 
 /// What each member is asked for more than for anything else.
 std::vector<wire::StatusReply> ask_all(const options& opts,
-                                       const cluster_load& x) {
+                                       const member_list& members) {
   std::vector<node_address> addresses;
-  for (const auto& n : x.nodes) {
-    const auto& m = x.epoch.members[n.who];
-    addresses.push_back({m.host, m.port});
-  }
+  for (const auto& m : members)
+    if (auto where = parse_node_address(m.address()))
+      addresses.push_back(*where);
   return ask_members(addresses, opts, status_timeout);
 }
 
@@ -237,31 +189,51 @@ std::string basis_text(const core::scaling_basis& x) {
          + (x.hours.quiet ? "; scheduled quiet period" : "") + '\n';
 }
 
-int plan(const options& opts, const wire::StatusReply& s) {
-  auto now = load_of(s);
-  auto all = ask_all(opts, now);
+/// The node knows the places and the sizes of all replicas, so it gives the
+/// advice.
+wire::StatusReply ask_for_advice(const options& opts, client& kv,
+                                 const core::scaling_basis& basis,
+                                 const std::vector<wire::StatusReply>& all) {
+  wire::StatusRequest request;
+  auto& question = *request.mutable_scaling();
+  question.set_basis(core::to_string(basis));
   for (const auto& x : all)
-    add_leader_loads(x.balance(), now.epoch, now.nodes);
+    if (x.code() == 0 && x.node() == x.balance().planner())
+      *question.mutable_balance() = x.balance();
+  auto reply = kv.status(opts.request, request);
+  if (reply.code() == 0 && !reply.scaling().has_advice()) {
+    reply.set_code(static_cast<uint32_t>(errc::bad_message));
+    reply.set_text(reply.node()
+                   + " runs an older release; connect to an upgraded node, or "
+                     "use the covey command of that release");
+  }
+  return reply;
+}
+
+int plan(const options& opts, client& kv, const wire::StatusReply& s) {
+  auto all = ask_all(opts, serving_members(s));
   auto basis = basis_of(opts.scaling.goals, s, all);
-  core::scaling_outlook outlook;
-  outlook.hours = basis.hours;
-  auto advice = core::advise(now.epoch, now.nodes, basis.goals, outlook);
+  auto reply = ask_for_advice(opts, kv, basis, all);
+  if (auto code = static_cast<errc>(reply.code()); code != errc::none)
+    return report(opts.command, {code, reply.text(), false, false});
+  auto now = serving_members(reply);
+  const auto& advice = reply.scaling().advice();
   if (!opts.json) {
     print(loads_text(now) + hot_text(all)
           + hot_workers_text(all, basis.goals.busy) + '\n' + basis_text(basis)
-          + advice_text(now.epoch, advice) + ": " + for_terminal(advice.why)
-          + '\n');
+          + for_terminal(advice_text(advice) + ": " + advice.why()) + '\n');
     return exits::done;
   }
-  ordered_json object{{"advice", word_of(advice.what)}};
-  if (advice.what == core::scaling::add) {
-    object["data_centre"] = advice.data_centre;
-    object["rack"] = advice.rack;
-    object["nodes"] = advice.nodes;
-  } else if (advice.what == core::scaling::retire) {
-    object["member"] = now.epoch.members[advice.who].name;
+  auto what = static_cast<core::scaling>(advice.what());
+  ordered_json object{{"advice", word_of(what)}};
+  if (what == core::scaling::add) {
+    object["data_centre"] = advice.data_centre();
+    object["rack"] = advice.rack();
+    object["nodes"] = advice.nodes();
+  } else if (what == core::scaling::retire) {
+    object["member"] = advice.member();
   }
-  object["why"] = advice.why;
+  object["why"] = advice.why();
   object["goals"] = {
     {"busy", basis.goals.busy},
     {"disk", basis.goals.disk},
@@ -424,7 +396,7 @@ int run_autoscale(const options& opts, client& kv) {
   auto s = kv.status(opts.request);
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report(opts.command, {code, s.text(), false, false});
-  return action == "plan" ? plan(opts, s) : status(opts, s);
+  return action == "plan" ? plan(opts, kv, s) : status(opts, s);
 }
 
 } // namespace covey::client

@@ -126,6 +126,8 @@ std::string members_text(const wire::StatusReply& s) {
   auto changes = changes_text(s);
   for (const auto& text : s.join_doubts())
     changes += text + '\n';
+  for (const auto& text : s.room_problems())
+    changes += text + '\n';
   return "members of " + s.cluster() + ", as seen by " + s.node() + "\n\n"
          + t.str() + data_centres_text(data_centres_of(s, is_healthy))
          + changes;

@@ -87,6 +87,8 @@ std::vector<std::string> status_warnings(const wire::StatusReply& s,
     for (const auto& x : risks)
       result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
   result.insert(result.end(), s.join_doubts().begin(), s.join_doubts().end());
+  result.insert(result.end(), s.room_problems().begin(),
+                s.room_problems().end());
   std::string standbys;
   for (const auto& x : s.keyspaces())
     if (x.standby() != 0)
@@ -277,7 +279,11 @@ int ring_table(const options& opts, client& kv) {
     return report("ring", {code, s.text(), false, false});
   table t{{"MEMBER", "RACK", "DC", "WEIGHT", "SLOTS", "OF IDEAL"}, {3, 4, 5}};
   auto array = ordered_json::array();
+  std::string notes;
   for (auto& m : s.members()) {
+    if (m.ring_share_percent() != 0)
+      notes += m.name() + " has " + std::to_string(m.ring_share_percent())
+               + "% of its weight, because its disk is small\n";
     auto ideal = ideal_slots(s, m);
     auto share = ideal == 0 ? 0 : 100.0 * m.slots() / ideal;
     char text[32];
@@ -301,7 +307,7 @@ int ring_table(const options& opts, client& kv) {
           + '\n');
   else
     print("epoch " + epoch_text(s.epoch_generation(), s.epoch_number()) + "\n\n"
-          + t.str() + data_centres_text(centres));
+          + t.str() + notes + data_centres_text(centres));
   return exits::done;
 }
 

@@ -60,7 +60,8 @@ struct data_count {
   /// Of a total: false if some of the data is missing from it.
   bool is_complete = false;
   bool is_estimate = false;
-  /// A member's count of a linearizable keyspace has only these two.
+  /// A member's count of a linearizable keyspace has only these two. A total
+  /// has the partitions' sizes for the planner, without their tables.
   std::vector<partition_size> partitions{};
   /// The `layout_version` of their ranges.
   uint64_t layout = 0;

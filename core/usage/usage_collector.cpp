@@ -136,6 +136,7 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
     if (median == nullptr)
       continue;
     result.keys += median->keys;
+    result.partitions.push_back({range.id, median->keys, median->bytes});
     auto stream_bytes = stream_bytes_of(ks, *median);
     result.bytes += median->bytes - stream_bytes;
     result.stream_bytes += stream_bytes;

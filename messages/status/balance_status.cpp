@@ -2,7 +2,10 @@
 
 #include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/core/cluster/scaling/leader_load.hpp"
+#include "covey/messages/status/change_obstacles.hpp"
+#include "covey/messages/status/partition_health.hpp"
 
+#include <absl/strings/str_cat.h>
 #include <map>
 #include <string>
 
@@ -25,9 +28,12 @@ void add_led_partitions(const wire::StatusReply& status,
     // A deposed leader may not know that yet.
     if (x.term() < load.term)
       continue;
-    load = {leader->second,    {},       x.cost_us(),
-            x.bytes(),         x.term(), x.load_is_indivisible(),
-            x.split_obstacle()};
+    load
+      = {leader->second,    {}, x.cost_us(), x.term(), x.load_is_indivisible(),
+         x.split_obstacle()};
+    // A collector of release 0.6.0 sends no sizes of partitions.
+    out.space.partition_bytes.try_emplace({ks->instance, x.partition()},
+                                          x.bytes());
     for (const auto& name : x.voters())
       if (auto voter = members.find(name); voter != members.end())
         load.voters.push_back(voter->second);
@@ -37,8 +43,10 @@ void add_led_partitions(const wire::StatusReply& status,
 } // namespace
 
 core::balance_input balance_input_of(const cluster_survey& survey,
-                                     const core::cluster_view& view) {
+                                     const core::cluster_view& view,
+                                     core::cluster_space space) {
   core::balance_input result;
+  result.space = std::move(space);
   result.members.assign(view.members(), core::member_capacity{false});
   members_by_name members;
   for (core::member_index m = 0; m < view.members(); ++m)
@@ -54,8 +62,8 @@ core::balance_input balance_input_of(const cluster_survey& survey,
     x.is_down = health == core::health::down;
     x.is_full = row.disk_full();
     x.is_fit = row.sickness() == 0 && !row.on_probation();
-    x.disk_used = row.disk_used();
-    x.disk_free = row.disk_free();
+    if (!x.is_fit && m->second < result.space.disks.size())
+      result.space.disks[m->second].is_available = false;
     if (report == survey.reports.end())
       continue;
     x.is_up = health == core::health::up;
@@ -65,6 +73,25 @@ core::balance_input balance_input_of(const cluster_survey& survey,
     add_led_partitions(report->second.status(), view, members, result);
   }
   return result;
+}
+
+std::string missing_copy_in(const cluster_survey& survey) {
+  for (const auto& m : survey.status.members())
+    if (m.catching_up() || m.disk_full())
+      return m.name()
+             + (m.disk_full() ? " has a full disk" : " is catching up");
+  partition_table partitions{survey.status};
+  for (const auto& [id, report] : survey.reports) {
+    partitions.add(report.status());
+    if (statistic_named(report.status(), "engine.damaged_ranges") != 0)
+      return report.status().node() + " has damaged data";
+  }
+  for (const auto& [keyspace, rows] : partitions.keyspaces())
+    for (const auto& x : rows)
+      if (auto state = partition_state(x); state != "healthy")
+        return absl::StrCat("partition ", x.partition(), " of keyspace ",
+                            keyspace, " is ", state);
+  return {};
 }
 
 void describe_plan(const core::balance_plan& plan,

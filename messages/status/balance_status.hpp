@@ -12,7 +12,11 @@ namespace covey {
 
 /// The rooms of the disks are not in a survey, and stay unknown.
 core::balance_input balance_input_of(const cluster_survey& survey,
-                                     const core::cluster_view& view);
+                                     const core::cluster_view& view,
+                                     core::cluster_space space);
+
+/// Names some data that has fewer copies than it should, or is empty.
+std::string missing_copy_in(const cluster_survey& survey);
 
 /// Adds the plan that was made for `view` and `in`.
 void describe_plan(const core::balance_plan& plan,

@@ -2,6 +2,8 @@
 
 #include "covey/core/base/printable.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/core/cluster/changes/limit_change.hpp"
+#include "covey/core/cluster/ring/cluster_limits.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -52,7 +54,7 @@ std::string take_setting(config_draft& draft, const std::string& name,
     return unknown_setting(name);
   if (x->section == keyspace_section)
     return "keyspaces have their own command; run 'covey keyspace alter'";
-  if (!x->is_live)
+  if (!x->is_live && !core::is_cluster_limit(name))
     return name
            + " needs a restart; set it in each node's configuration file or "
              "flags, and restart the nodes one at a time";
@@ -73,10 +75,36 @@ std::string take_setting(config_draft& draft, const std::string& name,
 
 } // namespace
 
-live_settings::live_settings(node_config own,
-                             std::function<void(const node_config&)> on_change)
+live_settings::live_settings(node_config own, listener on_change)
   : own_(std::move(own)),
-    on_change_(std::move(on_change)), current_{own_, {}, {}} {}
+    on_change_(std::move(on_change)), current_{own_, {}, {}} {
+  const config_draft defaults;
+  for (const auto& x : schema())
+    if (auto name = setting_name(x);
+        core::is_cluster_limit(name)
+        && plain_value(x, current_) != plain_value(x, defaults))
+      (own_.written_settings.count(name) != 0 ? own_limits_.written
+                                              : own_limits_.implied)[name]
+        = plain_value(x, current_);
+}
+
+core::store_limits live_settings::unstored_limits() const {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return core::limits_to_store(own_limits_, adopted_);
+}
+
+std::string live_settings::take_own(config_draft& draft,
+                                    const std::string& name,
+                                    const std::string& value) const {
+  // No port applies these two, so the node has only the cluster's value.
+  auto is_for_leaders
+    = name == "limits.siblings" || name == "limits.operation-cpu-ms";
+  if (own_.written_settings.count(name) != 0 && !is_for_leaders)
+    return "this node's own configuration sets it";
+  if (name == "limits.client-answer-mb")
+    return "its ports take it only from its own configuration";
+  return take_setting(draft, name, value);
+}
 
 std::string live_settings::check(const core::cluster_settings& values) const {
   config_draft trial{own_, {}, {}};
@@ -91,16 +119,30 @@ void live_settings::adopt(const core::cluster_settings& values) {
   if (values == adopted_)
     return;
   config_draft next{own_, {}, {}};
+  config_draft shared{own_, {}, {}};
   for (const auto& [name, value] : values) {
-    auto error = own_.written_settings.count(name) != 0
-                   ? "this node's own configuration sets it"
-                   : take_setting(next, name, value);
-    auto known = adopted_.find(name);
+    auto error = take_own(next, name, value);
     if (error.empty())
       next.config.setting_sources[name] = "cluster";
-    else if (known == adopted_.end() || known->second != value)
+    auto is_shared = core::is_cluster_limit(name)
+                     && take_setting(shared, name, value).empty();
+    if (auto known = adopted_.find(name);
+        known != adopted_.end() && known->second == value)
+      continue;
+    if (!error.empty() && !is_shared)
       spdlog::warn("node: ignoring the cluster's setting {} = {}: {}", name,
                    value, error);
+    auto own = own_limits_.written.find(name);
+    if (own == own_limits_.written.end()
+        || core::to_integer(value) < core::to_integer(own->second))
+      continue;
+    if (own->second != value)
+      spdlog::warn(
+        "node: leaders and replicas apply the cluster's {} = {}, and "
+        "not this node's {}; to lower it, run 'covey settings set "
+        "{}={}'",
+        name, value, own->second, name, own->second);
+    own_limits_.implied.insert(own_limits_.written.extract(own));
   }
   for (const auto& x : schema())
     if (x.is_live && plain_value(x, next) != plain_value(x, current_))
@@ -108,7 +150,7 @@ void live_settings::adopt(const core::cluster_settings& values) {
                    plain_value(x, current_), plain_value(x, next));
   adopted_ = values;
   current_ = std::move(next);
-  on_change_(current_.config);
+  on_change_(current_.config, shared.config.limits);
 }
 
 void live_settings::list(wire::StatusReply& out) const {

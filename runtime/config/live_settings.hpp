@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/runtime/config/config_schema.hpp"
 
@@ -10,27 +11,40 @@
 namespace covey::runtime {
 
 /// A value from the node's file, environment or flags takes precedence over the
-/// cluster's. Thread-safe.
+/// cluster's, except in what the node applies as a leader or a replica
+/// (cluster_limits.hpp). Thread-safe.
 class live_settings {
 public:
-  /// `on_change` gets the configuration that is in effect from then on.
-  live_settings(node_config own,
-                std::function<void(const node_config&)> on_change);
+  /// Gets the configuration that is in effect from then on, and the limits of
+  /// the cluster.
+  using listener
+    = std::function<void(const node_config&, const limits_section&)>;
+
+  live_settings(node_config own, listener on_change);
 
   /// Returns why a value is unusable on this node, or nothing. An empty value
   /// only needs the name of a live setting.
   std::string check(const core::cluster_settings& values) const;
   /// Logs the changes, and skips unusable values with a warning.
   void adopt(const core::cluster_settings& values);
+  /// The node's own limits that the cluster lacks. A written limit also raises
+  /// the cluster's, but only once, so that an operator can lower it again.
+  core::store_limits unstored_limits() const;
   /// Adds each setting with its value and source, except those of keyspaces.
   void list(wire::StatusReply& out) const;
 
 private:
+  /// Returns why the node's own ports and settings do not follow the value.
+  std::string take_own(config_draft& draft, const std::string& name,
+                       const std::string& value) const;
+
   const node_config own_;
-  const std::function<void(const node_config&)> on_change_;
+  const listener on_change_;
   mutable std::mutex mutex_;
   core::cluster_settings adopted_;
   config_draft current_;
+  /// Those that differ from the defaults.
+  core::store_limits own_limits_;
 };
 
 } // namespace covey::runtime

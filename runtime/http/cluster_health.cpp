@@ -373,6 +373,9 @@ void find_in_changes(const cluster_survey& survey, cluster_health& out) {
   for (const auto& text : survey.status.join_doubts())
     out.findings.push_back({severity::warning, "A join looks like a mistake",
                             text + '.', "resize.md#admit-a-held-node"});
+  for (const auto& text : survey.status.room_problems())
+    out.findings.push_back({severity::warning, "A change lacks disk space",
+                            text + '.', "resize.md#disks-of-different-sizes"});
 }
 
 void find_in_keyspaces(const wire::StatusReply& status, cluster_health& out) {

@@ -94,7 +94,9 @@ json changes_json(const wire::StatusReply& status) {
     result.push_back(change_json(x));
     result.back()["waiting"] = x.waiting();
     result.back()["held"]
-      = x.waiting() && (status.joins_held() || status.join_doubts_size() > 0);
+      = x.waiting()
+        && (status.joins_held() || status.join_doubts_size() > 0
+            || status.room_problems_size() > 0);
   }
   return result;
 }

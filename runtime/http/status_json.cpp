@@ -148,7 +148,9 @@ json member_json(const wire::MemberStatus& m) {
 
 json change_json(const wire::MemberChange& x) {
   return {{"member", x.member()},
-          {"kind", name_of(static_cast<core::change_kind>(x.kind()))},
+          {"kind", x.for_room()
+                     ? "makes room"
+                     : name_of(static_cast<core::change_kind>(x.kind()))},
           {"other", x.other()},
           {"weight", x.weight()},
           {"replication", x.replication()}};

@@ -17,8 +17,14 @@ using memcached::protocol::statistics;
 
 struct memcached_limits {
   core::live_value<size_t> clients = 0;
-  size_t value_bytes = 0;
+  /// With the envelope in which an item is stored.
+  core::live_value<size_t> stored_bytes = 0;
   uint64_t started_us = 0;
+
+  size_t value_bytes() const {
+    constexpr auto overhead = memcached::protocol::envelope_bytes;
+    return std::max<size_t>(stored_bytes, overhead) - overhead;
+  }
 };
 
 /// The figures are those of the whole node, under Memcached's names.
@@ -33,7 +39,7 @@ std::optional<statistics> memcached_statistics(std::string_view group,
     return statistics{{"maxbytes", total(&node_counters::cache_limit_bytes)},
                       {"maxconns", to_string(limits.clients.get())},
                       {"num_threads", to_string(node.worker.count())},
-                      {"item_size_max", to_string(limits.value_bytes)}};
+                      {"item_size_max", to_string(limits.value_bytes())}};
   // There are no slab classes to list.
   if (group == "items" || group == "slabs")
     return statistics{};
@@ -73,11 +79,7 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   out->rejection = "ERROR Too many open connections\r\n";
   out->holds_requests = true;
   out->connections = &node_counters::memcached_clients;
-  constexpr auto overhead = memcached::protocol::envelope_bytes;
-  memcached_limits limits{out->max_clients,
-                          std::max<size_t>(config.limits.value_bytes, overhead)
-                            - overhead,
-                          uptime_us()};
+  memcached_limits limits{out->max_clients, out->max_value_bytes, uptime_us()};
   out->keyspace = &core::port_keyspaces::memcached;
   auto counters = std::make_shared<std::vector<port_counters>>(
     std::max<size_t>(config.runtime.workers, 1));
@@ -90,9 +92,10 @@ open_memcached_port(const node_config& config, storage::failure& error) {
             port_counters::report(*counters, *lines);
           return lines;
         };
-        memcached::session_config session{keyspace, limits.value_bytes, report,
+        memcached::session_config session{keyspace, 0, report,
                                           &counters->at(worker.worker.index)};
-        basic_protocol result{[session](session_start start) {
+        basic_protocol result{[session, limits](session_start start) mutable {
+          session.max_value_bytes = limits.value_bytes();
           return std::make_shared<memcached::memcached_session>(
             std::move(start), session);
         }};

@@ -198,7 +198,8 @@ void port_broker::listen(const worker_actors& brokers) {
   auto acceptor
     = std::make_shared<port_acceptor>(brokers, config_, worker_.node);
   auto listeners = config_.other_sockets;
-  listeners.push_back(config_.socket);
+  if (config_.socket_owner)
+    listeners.push_back(config_.socket);
   for (auto listener : listeners) {
     settings.hand_off = [acceptor, listener](int socket) {
       acceptor->accept(socket, listener);

@@ -37,6 +37,8 @@ struct port_config {
   /// limits.client-answer-mb.
   uint64_t client_answer_bytes = 16 << 20;
   core::live_value<size_t> max_clients = 10'000;
+  /// limits.value-bytes, for the connections that open from now on.
+  core::live_value<size_t> max_value_bytes = 1 << 20;
   /// runtime.connection-group.
   uint32_t connection_group = 1;
   /// Whether the protocol is also offered clients with `is_extra`.

@@ -53,10 +53,14 @@ void bus_links::note_members() {
   for (core::member_index m = 0; m < view.members(); ++m) {
     const auto& peer = node_->cluster.peers[m];
     auto is_down = peer.health == static_cast<uint8_t>(core::health::down);
+    // In release 0.6.0, only a node with a Redis port has a bus.
+    auto has_bus
+      = peer.redis_port != 0
+        || peer.versions.load().newest > core::oldest_cluster_version;
     if (is_removed(m))
       hub_.streams().remove_member(m);
     else if (m != node_->self)
-      hub_.streams().note_member(m, {!is_down, peer.redis_port != 0}, now_ms());
+      hub_.streams().note_member(m, {!is_down, has_bus}, now_ms());
   }
 }
 

@@ -123,8 +123,10 @@ redis_gateway_state::open_session(new_client accepted) {
     {config().tls ? transport::anonymous : transport::plaintext, {}});
   if (accepted.is_extra && client.rights->may().is_known())
     return nullptr;
+  core::resp_parser::limits limits;
+  limits.argument_bytes = config().max_value_bytes;
   return std::make_shared<redis::redis_session>(
-    *this, std::move(client), config().limits, std::move(accepted.on_output));
+    *this, std::move(client), limits, std::move(accepted.on_output));
 }
 
 std::string redis_gateway_state::reject_client() {

@@ -99,7 +99,7 @@ std::map<std::string, std::string> redis_node::settings() const {
   return {
     {"maxclients", std::to_string(config_->max_clients.get())},
     {"port", std::to_string(node_->redis_port)},
-    {"proto-max-bulk-len", std::to_string(config_->limits.argument_bytes)},
+    {"proto-max-bulk-len", std::to_string(config_->max_value_bytes.get())},
     {"timeout", std::to_string((config_->idle_ms + 999) / 1000)}};
 }
 

@@ -18,8 +18,7 @@ namespace covey::runtime {
 
 /// Only `users` changes after the workers have started.
 struct redis_gateway_config : port_config {
-  size_t max_key_bytes = 1024;
-  core::resp_parser::limits limits;
+  core::live_value<size_t> max_key_bytes = 1024;
   /// These are among `other_sockets`.
   std::optional<int> sentinel_socket;
   std::optional<int> cluster_socket;

@@ -22,6 +22,11 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
                                                       storage::failure& error) {
   const auto& at = config.redis;
   auto out = std::make_shared<redis_gateway_config>();
+  out->protocol = "redis";
+  // The node may lead partitions, so it reports their events even without a
+  // port.
+  if (at.port == 0)
+    return out;
   auto notifications
     = core::notification_flags::parse(at.notify_keyspace_events);
   if (!notifications)
@@ -49,10 +54,8 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
     out->cluster_port = at.announce_cluster_port != 0 ? at.announce_cluster_port
                                                       : at.cluster_port;
   out->advertises_cluster_ports = config.advertises_cluster_port;
-  out->protocol = "redis";
   out->max_key_bytes = config.limits.key_bytes;
   out->takes_extra_clients = true;
-  out->limits.argument_bytes = config.limits.value_bytes;
   out->tracking_table_bytes = config.memory.queue_mb << 20;
   out->cluster = at.cluster;
   out->slowlog_us = at.slowlog_us;

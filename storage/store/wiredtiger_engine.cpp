@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <filesystem>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -44,6 +45,24 @@ uint64_t disk_bytes_for(const write_backlog& backlog,
   constexpr uint64_t padding_factor = 2;
   return padding_factor * backlog.dirty_bytes
          + backlog.log_files_to_prepare * (options.log_file_mb << 20);
+}
+
+/// WiredTiger's log files, including those that it has prepared.
+uint64_t log_file_bytes(const std::string& directory) {
+  uint64_t result = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator i{directory, error}, end;
+       !error && i != end; i.increment(error)) {
+    auto name = i->path().filename().string();
+    if (name.rfind("WiredTigerLog.", 0) != 0
+        && name.rfind("WiredTigerPreplog.", 0) != 0)
+      continue;
+    // The log server may have removed the file meanwhile.
+    std::error_code is_gone;
+    auto size = i->file_size(is_gone);
+    result += is_gone ? 0 : size;
+  }
+  return result;
 }
 
 class wiredtiger_engine final : public engine {
@@ -220,8 +239,11 @@ public:
     result.emplace_back("table_bytes", bytes);
     result.emplace_back("reusable_bytes", reusable_bytes_locked());
     result.emplace_back("partitions_cached", partition_tables_are_cached());
-    result.emplace_back("disk_free_bytes",
-                        free_bytes(options_.directory).value_or(0));
+    auto free = free_bytes(options_.directory).value_or(0);
+    result.emplace_back("disk_free_bytes", free);
+    auto usable = bytes + log_file_bytes(options_.directory) + free;
+    result.emplace_back("disk_capacity_bytes",
+                        usable - std::min(usable, options_.min_free_mb << 20));
     runs_->add_statistics(result);
     uint64_t damaged = 0;
     uint64_t lost = 0;

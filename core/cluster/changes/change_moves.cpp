@@ -1,5 +1,7 @@
 #include "covey/core/cluster/changes/change_moves.hpp"
 
+#include "covey/core/cluster/changes/disk_model.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/changes/replication_change.hpp"
 
 #include <algorithm>
@@ -30,9 +32,39 @@ void leave_out_homes(std::vector<slot_move>& plan, const ring& before) {
              plan.end());
 }
 
+/// `plan` is sorted by slot.
+void add_partitions(const keyspace& ks, const std::vector<slot_move>& plan,
+                    const cluster_space& space, move_sizes& out) {
+  for (auto id : group_ids(ks)) {
+    auto slot = slot_of_partition(ks, id);
+    auto i = std::partition_point(plan.begin(), plan.end(),
+                                  [slot](const slot_move& x) {
+                                    return x.slot < slot;
+                                  });
+    for (; i != plan.end() && i->slot == slot; ++i) {
+      auto& size = out[{i->displaced, i->to}];
+      ++size.partitions;
+      size.bytes += space.bytes_of_partition(ks.instance, id);
+    }
+  }
+}
+
 } // namespace
 
-move_counts moves_of_change(const epoch& x, const uuid& member) {
+move_size size_of_active_change(const cluster_view& view,
+                                const cluster_space& space) {
+  disk_model model{view, space};
+  move_size result;
+  for (const auto& x : model.disks())
+    result.bytes += static_cast<uint64_t>(x.incoming / space.disk_ratio);
+  for (const auto& x : model.partitions())
+    for (auto m : x.holders)
+      result.partitions += x.is_present_on(m) ? 0 : 1;
+  return result;
+}
+
+move_sizes moves_of_change(const epoch& x, const uuid& member,
+                           const cluster_space& space) {
   auto at = x;
   auto is_it = [&](const member_change& c) {
     return c.member == member;
@@ -48,7 +80,7 @@ move_counts moves_of_change(const epoch& x, const uuid& member) {
     if (auto m = given_up(at, c))
       gone.insert(*m);
   auto after = members_after_change(at);
-  move_counts result;
+  move_sizes result;
   for (const auto& [group, ks] : groups_of(at)) {
     auto old = ring_before_change(at, ks->replication);
     ring next{after, replication_after_change(at, *ks)};
@@ -60,8 +92,13 @@ move_counts moves_of_change(const epoch& x, const uuid& member) {
     for (auto& move : plan)
       if (move.displaced && gone.count(*move.displaced) != 0)
         move.displaced.reset();
-    for (const auto& [way, slots] : count_moves(plan))
-      result[way] += slots;
+    for (const auto& [way, slots] : count_moves(plan)) {
+      result[way].slots += slots;
+      result[way].bytes += space.bytes_of_group(group) * slots / slot_count;
+    }
+    for (const auto& k : at.keyspaces)
+      if (k.instance != 0 && group_of(k) == group)
+        add_partitions(k, plan, space, result);
   }
   return result;
 }

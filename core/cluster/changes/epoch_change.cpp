@@ -2,14 +2,17 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/changes/change_placement.hpp"
 #include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/described_state.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
 #include "covey/core/cluster/changes/join_doubts.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/cluster/changes/limit_change.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/changes/place_change.hpp"
 #include "covey/core/cluster/changes/room.hpp"
+#include "covey/core/cluster/changes/room_change.hpp"
 #include "covey/core/cluster/changes/scaling_change.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/changes/vacancies.hpp"
@@ -72,6 +75,7 @@ public:
       error = admit(x.who, x.place);
     if (!error.empty())
       return error;
+    find(x.who.id)->is_autoscaled = find(x.old)->is_autoscaled;
     next.changes.push_back({change_kind::replace, x.who.id, x.old, 0, next.id});
     take_over(next);
     return {};
@@ -452,6 +456,7 @@ private:
       at = &next.members.emplace_back();
     *at = who;
     at->state = member_state::joining;
+    at->is_autoscaled = fulfils_order(next, who);
     return {};
   }
 
@@ -486,12 +491,14 @@ changed_epoch draft_next(const epoch& from, const epoch_change& change) {
   return {std::move(with.next), {}};
 }
 
-changed_epoch make_next(const epoch& from, const epoch_change& change) {
+changed_epoch make_next(const epoch& from, const epoch_change& change,
+                        const cluster_space& space) {
   changer with{from};
   if (auto error = with.run(change); !error.empty())
     return refused_change(from, change, std::move(error));
   drop_unused_places(from, with.next);
   turn_places_on(from, with.next);
+  drop_planned_shares(with.next);
   if (auto needed = std::max(with.next.version, oldest_cluster_version);
       with.joiner_format < needed)
     return {std::nullopt,
@@ -521,7 +528,9 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
     result.error = problems.front();
     return result;
   }
-  found_partitions(with.next);
+  if (auto refusal = place_changes(from, change, space, with.next))
+    return std::move(*refusal);
+  found_partitions(with.next, space);
   note_changed_partitions(from, with.next);
   count_cache_placement(from, with.next);
   COVEY_CHECK(continues(from, with.next));

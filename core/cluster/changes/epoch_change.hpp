@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/access/access_change.hpp"
+#include "covey/core/cluster/changes/cluster_space.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <optional>
@@ -157,6 +158,19 @@ struct make_way {
   epoch_id since;
 };
 
+/// The active change has run out of disk space. Its joining members wait again.
+/// Any other change starts again, after the joins and changes that wait for it.
+struct postpone_change {
+  /// As in `finish_change`.
+  uuid id;
+  epoch_id since;
+  /// The waiting members that may join first.
+  std::vector<uuid> joiners{};
+};
+
+/// Moves slots to the disks that have more room, by changing ring shares.
+struct adjust_ring_shares {};
+
 /// Gives up the change of this member or replication group (`id_of_group`),
 /// under way or waiting: who was joining is removed, who was leaving is up. The
 /// rest of its batch starts again.
@@ -277,6 +291,15 @@ struct change_settings {
   cluster_settings values;
 };
 
+/// Stores the limits of a node's own configuration (cluster_limits.hpp). It is
+/// refused if it would change nothing.
+struct store_limits {
+  /// They count only where the cluster has no value.
+  cluster_settings implied;
+  /// They also replace a lower value.
+  cluster_settings written;
+};
+
 /// Makes several changes in one epoch, or none of them. A set without changes
 /// makes no epoch: the keeper only confirms the present one with a majority.
 struct change_set {
@@ -296,7 +319,8 @@ using epoch_change = std::variant<
   replace_voter, access_change, change_members, hold_joins, start_joins,
   finish_closing, cancel_closing, begin_split, end_split, begin_merge,
   move_partitions, set_balancing, suspend_cache_owners, raise_version,
-  change_settings, change_set, grow_replication>;
+  change_settings, change_set, grow_replication, postpone_change,
+  adjust_ring_shares, store_limits>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {
@@ -304,11 +328,15 @@ struct changed_epoch {
   std::string error;
   /// The only error is that a keyspace has these settings already.
   bool is_unchanged = false;
+  /// Set if the error is that this member's disk is too small.
+  std::optional<member_index> lacks_room{};
 };
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
-/// be once its changes are finished, and it continues `from`.
-changed_epoch make_next(const epoch& from, const epoch_change& change);
+/// be once its changes are finished, and it continues `from`. The replicas of a
+/// change that starts are placed by `space`, and a new change must fit.
+changed_epoch make_next(const epoch& from, const epoch_change& change,
+                        const cluster_space& space = {});
 
 /// As `make_next`, but cheap: it neither validates the epoch nor places data.
 changed_epoch draft_next(const epoch& from, const epoch_change& change);

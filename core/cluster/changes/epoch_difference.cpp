@@ -184,6 +184,9 @@ std::string difference(const epoch& from, const epoch& to) {
           + (m.is_cache_suspended ? " move to the others" : " return to it"));
     else if (from.members[i].weight != m.weight)
       add("member " + m.name + " has weight " + std::to_string(m.weight));
+    else if (from.members[i].ring_share != m.ring_share)
+      add("member " + m.name + " has " + std::to_string(ring_share_percent(m))
+          + "% of its share of the slots");
     else if (from.members[i].host != m.host || from.members[i].port != m.port)
       add("member " + m.name + " is at " + m.host + ":"
           + std::to_string(m.port));
@@ -191,8 +194,10 @@ std::string difference(const epoch& from, const epoch& to) {
   for (auto& c : to.changes)
     if (c.kind == change_kind::weight && c.since == to.id)
       if (auto i = to.find_member(c.member))
-        add("member " + to.members[*i].name + " is changing to weight "
-            + std::to_string(c.weight));
+        add(only_changes_shares(to, c)
+              ? "slots are moving to disks with more room"
+              : "member " + to.members[*i].name + " is changing to weight "
+                  + std::to_string(c.weight));
   for (auto& c : to.changes)
     if (c.kind == change_kind::replication && c.since == to.id
         && std::none_of(from.changes.begin(), from.changes.end(),

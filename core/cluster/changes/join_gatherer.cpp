@@ -14,11 +14,16 @@ void join_gatherer::adopt(const epoch& x, uint64_t now_ms) {
     if (doubts.count(m) != 0)
       continue;
     auto i = known.find(x.members[m].id);
-    if (i == known.end())
+    if (i == known.end()) {
       last_admission_ms_ = now_ms;
+      ++waits_[x.members[m].id];
+    }
     waiting_[x.members[m].id] = i != known.end() ? i->second : candidate{m, {}};
   }
-  is_blocked_ = x.holds_joins || !x.changes.empty() || awaits_ordered_nodes(x);
+  for (const auto& m : x.members)
+    if (m.state != member_state::joining)
+      waits_.erase(m.id);
+  is_blocked_ = x.holds_joins || awaits_ordered_nodes(x);
 }
 
 std::optional<start_joins>
@@ -30,7 +35,9 @@ join_gatherer::due(const std::function<bool(member_index)>& is_up,
       x.up_since_ms.reset();
     else if (!x.up_since_ms)
       x.up_since_ms = now_ms;
-    if (!is_blocked_ && x.up_since_ms && now_ms >= *x.up_since_ms + window_ms_)
+    constexpr uint32_t max_doublings = 8;
+    auto window_ms = window_ms_ << std::min(waits_.at(id) - 1, max_doublings);
+    if (!is_blocked_ && x.up_since_ms && now_ms >= *x.up_since_ms + window_ms)
       result.ids.push_back(id);
   }
   auto is_overdue

@@ -26,7 +26,8 @@ public:
 
   /// Must be called for each new epoch.
   void adopt(const epoch& x, uint64_t now_ms);
-  /// The batch to start now, if any. Must be called several times per window.
+  /// The batch to start, once no change is in progress. Must be called several
+  /// times per window.
   std::optional<start_joins> due(const std::function<bool(member_index)>& is_up,
                                  uint64_t now_ms);
 
@@ -38,6 +39,9 @@ private:
 
   uint64_t window_ms_;
   std::map<uuid, candidate> waiting_;
+  /// How often each joining member has begun to wait. A member whose join was
+  /// postponed waits twice as long each time.
+  std::map<uuid, uint32_t> waits_;
   uint64_t last_admission_ms_ = 0;
   bool is_blocked_ = false;
 };

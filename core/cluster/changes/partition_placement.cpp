@@ -208,13 +208,13 @@ bool partition_placement::all_partitions_have(
   return true;
 }
 
-void found_partitions(epoch& x) {
+void found_partitions(epoch& x, const cluster_space& space) {
   for (auto& ks : x.keyspaces)
     if (auto& split = ks.layout.pending;
         split && split->target.era == x.id.number) {
       cluster_view view{std::make_shared<const epoch>(x)};
       const auto& placed = *view.find_keyspace(ks.name);
-      auto slot = place_split_target(view, placed);
+      auto slot = place_split_target(view, placed, space);
       split->target.placing_slot = slot;
       split->target.founders = founders_at(view, placed, slot);
     }

@@ -1,12 +1,13 @@
 #include "covey/core/cluster/changes/partition_planner.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cluster/changes/disk_relief.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/cluster/changes/ring_shares.hpp"
 
 #include <algorithm>
 #include <array>
 #include <tuple>
-#include <unordered_map>
 
 namespace covey::core {
 
@@ -27,10 +28,6 @@ constexpr relief_rule relief_goal{0.9, 0.05};
 /// Under load, a leader moves for the sake of numbers only to a member that has
 /// this many times fewer.
 constexpr double loaded_leader_ratio = 3;
-/// Replicas leave a disk that is fuller than this, for one on which partitions
-/// take a share that is smaller by the gap.
-constexpr double crowded_disk_share = 0.5;
-constexpr double disk_share_gap = 0.1;
 constexpr uint32_t split_candidates = 256;
 
 bool has_member(const std::vector<member_index>& xs, member_index m) {
@@ -45,48 +42,13 @@ std::optional<member_index> first_missing(const std::vector<member_index>& xs,
   return std::nullopt;
 }
 
-double share_of_disk(uint64_t bytes, const member_capacity& x) {
-  auto size = x.disk_used + x.disk_free;
-  return size == 0 ? 0 : static_cast<double>(bytes) / static_cast<double>(size);
-}
-
-/// Finds a slot by its replicas. Any slot has a valid spread over racks and
-/// data centres.
-class slot_finder {
-public:
-  /// The key of a set of members is the sum of their keys.
-  static uint64_t key_of(member_index m) {
-    return hash64({}, m);
-  }
-  template <class Iterator>
-  static uint64_t key_of(Iterator first, Iterator last) {
-    uint64_t result = 0;
-    for (; first != last; ++first)
-      result += key_of(*first);
-    return result;
-  }
-
-  std::optional<uint16_t> find(const placed_keyspace& ks, uint64_t key) {
-    auto [slots, is_new] = by_group_.try_emplace(ks.group);
-    for (uint16_t slot = 0; is_new && slot < slot_count; ++slot) {
-      auto list = ks.at(slot);
-      slots->second.try_emplace(key_of(list.first, list.first + list.homes),
-                                slot);
-    }
-    auto i = slots->second.find(key);
-    return i != slots->second.end() ? std::optional{i->second} : std::nullopt;
-  }
-
-private:
-  std::map<uint32_t, std::unordered_map<uint64_t, uint16_t>> by_group_;
-};
-
 /// Holds the placement that the epoch wants, and changes it move by move.
 class placement_planner {
 public:
   /// Both outlive the planner.
   placement_planner(const cluster_view& view, const balance_input& in)
-    : view_(view), in_(in), placement_(view), nodes_(view.members()) {
+    : view_(view), in_(in), placement_(view), disks_(view, in.space),
+      nodes_(view.members()) {
     for (member_index m = 0; m < view.members(); ++m) {
       nodes_[m].workers.resize(std::max(in.members.at(m).workers, 1U));
       if (!absent_ && holds_slots(view.at(m)) && !is_present(m))
@@ -129,6 +91,7 @@ public:
                          + " is not up or not fit to lead, so partitions move "
                            "only to relieve other members; see 'covey status'";
       proposes = !is_paused && (begun_ > 0 || lacks_ranks());
+      result.adjusts_shares = !is_paused && !proposes && needs_other_shares();
     }
     if (proposes)
       result.change = move_partitions{view_.id(), changes()};
@@ -154,7 +117,12 @@ public:
           ++replicas[m];
         }
     const auto& target = ks.layout.pending.value().target;
-    std::array least{UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX};
+    auto bytes
+      = disks_
+          .partitions()[disks_.row_of(ks, ks.layout.pending->source).value()]
+          .bytes;
+    std::array<uint32_t, 6> least{};
+    least.fill(UINT32_MAX);
     uint16_t result = 0;
     for (uint32_t i = 0; i < split_candidates; ++i) {
       auto slot
@@ -162,11 +130,14 @@ public:
       auto voters = placement_.members_at(ks, slot).voters;
       if (voters.empty())
         continue;
-      std::array load{0U, leaders[voters[0]], nodes_[voters[0]].leaders, 0U};
+      std::array load{0U, 0U, 0U, leaders[voters[0]], nodes_[voters[0]].leaders,
+                      0U};
       for (auto m : voters) {
-        load[0]
+        load[0] += disks_.has_room(m, bytes) ? 0 : 1;
+        load[1]
           += raft::contains(target.founders, voter_of(view_.at(m))) ? 1 : 0;
-        load[3] += replicas[m];
+        load[2] += disks_.fill(m, bytes / 2) > crowded_fill ? 1 : 0;
+        load[5] += replicas[m];
       }
       if (load < least) {
         least = load;
@@ -185,8 +156,11 @@ private:
     /// Null without a leader.
     const partition_load* report = nullptr;
     uint64_t cost_us = 0;
-    uint64_t bytes = 0;
+    /// In the disk model.
+    size_t disk_row = 0;
     bool may_move = false;
+    /// The same, if the partition's rest does not count.
+    bool may_leave_full_disk = false;
 
     member_index leader() const {
       return members.voters.front();
@@ -204,9 +178,10 @@ private:
     std::vector<worker> workers;
     uint32_t leaders = 0;
     uint32_t replicas = 0;
-    uint64_t bytes = 0;
     /// A member takes part in one copy at a time.
     bool is_copying = false;
+    /// A fuller disk waits for its room.
+    bool is_reserved = false;
   };
 
   struct place {
@@ -231,24 +206,26 @@ private:
     };
     update(nodes_[x.leader()].leaders, 1U);
     update(worker_for(x, x.leader()).cost_us, x.cost_us);
-    for (auto m : x.members.voters) {
+    for (auto m : x.members.voters)
       update(nodes_[m].replicas, 1U);
-      update(nodes_[m].bytes, x.bytes);
-    }
+  }
+
+  double bytes_of(const row& x) const {
+    return disks_.partitions()[x.disk_row].bytes;
   }
 
   void add_row(const placed_keyspace& ks, uint32_t id) {
     row x{&ks, id, slot_of_partition(ks, id), placement_.members(ks, id)};
     if (x.members.voters.empty())
       return;
+    x.disk_row = disks_.row_of(ks, id).value();
     const auto& split = ks.layout.pending;
-    const auto& merge = ks.layout.merge;
     auto is_target = split && split->target.id == id;
     if (auto i = in_.partitions.find({ks.instance, id});
         i != in_.partitions.end()) {
       x.report = &i->second;
       x.cost_us = x.report->cost_us;
-      x.bytes = x.report->bytes;
+      disks_.set_present(x.disk_row, x.report->voters);
       worker_for(x, x.report->leader).reported_us += x.cost_us;
       // The load is on the member that leads instead of an absent one.
       if (!is_present(x.leader()))
@@ -256,10 +233,9 @@ private:
       if (!is_present(x.leader()))
         worker_for(x, x.report->leader).is_measured = false;
       // A new leader would restart the copy of a split.
-      x.may_move = is_present(x.leader()) && !x.report->is_resting
-                   && !ks.is_closing() && !is_target
-                   && !(split && split->source == id)
-                   && !(merge && (merge->source == id || merge->target == id));
+      x.may_leave_full_disk
+        = is_present(x.leader()) && disks_.partitions()[x.disk_row].may_move;
+      x.may_move = x.may_leave_full_disk && !x.report->is_resting;
     }
     if (x.report == nullptr || !x.report->is_measured || is_target)
       worker_for(x, x.leader()).is_measured = false;
@@ -284,6 +260,8 @@ private:
     x.members = std::move(members);
     x.slot = to.slot;
     x.may_move = is_founding_;
+    x.may_leave_full_disk = false;
+    disks_.move(x.disk_row, to.slot);
     count(x, true);
     moves_.push_back(std::move(planned));
     ++begun_;
@@ -305,9 +283,7 @@ private:
   bool cancel_if_stuck(row& x, member_index added) {
     if (!in_.members[added].is_down && !in_.members[added].is_full)
       return false;
-    const auto& voters = x.report->voters;
-    auto slot
-      = slots_.find(*x.ks, slot_finder::key_of(voters.begin(), voters.end()));
+    auto slot = disks_.slot_for(x.disk_row, member_set_key{x.report->voters});
     if (slot)
       move(x, {x.report->leader, *slot}, move_reason::cancel);
     return slot.has_value();
@@ -323,7 +299,7 @@ private:
       if (added && !is_recovering() && cancel_if_stuck(x, *added))
         continue;
       if (added || dropped) {
-        x.may_move = false;
+        x.may_move = x.may_leave_full_disk = false;
         has_unsettled_voters_ = true;
         nodes_[x.report->leader].is_copying = true;
         nodes_[added.value_or(x.report->leader)].is_copying = true;
@@ -347,7 +323,7 @@ private:
 
   std::string why_waiting() const {
     const auto& now = view_.epoch();
-    if (!now.changes.empty() || !waiting_members(now).empty())
+    if (!now.changes.empty())
       return "a membership or replication change is in progress";
     if (std::any_of(now.keyspaces.begin(), now.keyspaces.end(),
                     awaits_founding))
@@ -371,27 +347,40 @@ private:
     });
   }
 
+  /// A partition that already lacks a voter must not give up another one.
+  bool has_all_voters(const row& x) const {
+    const auto& voters = x.members.voters;
+    return std::all_of(voters.begin(), voters.end(), [this](member_index m) {
+      return is_present(m);
+    });
+  }
+
+  bool may_begin_copy(const row& x, member_index added) const {
+    return is_present(added) && !in_.members[added].is_full
+           && !nodes_[added].is_copying && !nodes_[added].is_reserved
+           && !nodes_[x.leader()].is_copying
+           && disks_.has_room(added, bytes_of(x));
+  }
+
   /// The slot that has `added` instead of `dropped`, if the copy may begin.
   /// Replicas stay in their data centres, so that ranks and distances do.
   std::optional<uint16_t> slot_after_copy(const row& x, member_index added,
                                           member_index dropped) {
     const auto& voters = x.members.voters;
-    const auto& capacity = in_.members[added];
-    // A partition that already lacks a voter must not give up another one.
-    auto is_absent = [this](member_index m) {
-      return !is_present(m);
-    };
-    if (is_absent(added)
-        || std::any_of(voters.begin(), voters.end(), is_absent))
-      return std::nullopt;
-    if (nodes_[added].is_copying || nodes_[x.leader()].is_copying
-        || capacity.is_full || capacity.disk_room / 2 < x.bytes
+    // The balancing of the disks would undo a move beyond this fill.
+    auto max_fill = std::max(is_busy(x) ? crowded_fill : comfortable_fill,
+                             std::min(disks_.fill(dropped), critical_fill));
+    if (!has_all_voters(x) || !may_begin_copy(x, added)
+        || (bytes_of(x) != 0 && disks_.fill(added, bytes_of(x)) > max_fill)
         || !holds_slots(view_.at(added)) || has_member(voters, added)
         || view_.at(added).data_centre != view_.at(dropped).data_centre)
       return std::nullopt;
-    return slots_.find(*x.ks, slot_finder::key_of(voters.begin(), voters.end())
-                                - slot_finder::key_of(dropped)
-                                + slot_finder::key_of(added));
+    return disks_.slot_for(x.disk_row,
+                           member_set_key{voters}.replacing(dropped, added));
+  }
+
+  static bool is_busy(const row& x) {
+    return x.cost_us >= busy_worker_us / 10;
   }
 
   /// The slot with which `m` could lead. It drops a follower if possible, and
@@ -488,14 +477,14 @@ private:
       return (nodes_[m].leaders + offset) / view_.at(m).weight;
     };
     // The negative gain, the cost and the size. Only a gain is below this.
-    std::tuple best{0.0, uint64_t{0}, uint64_t{0}};
+    std::tuple best{0.0, uint64_t{0}, 0.0};
     std::pair<row*, place> chosen;
     for (auto& x : rows_) {
       if (!x.may_move)
         continue;
       auto rank_with = [&](member_index m) {
         return std::tuple{per_weight(m, 0.5) - per_weight(x.leader(), -0.5),
-                          x.cost_us, copies ? x.bytes : 0};
+                          x.cost_us, copies ? bytes_of(x) : 0};
       };
       auto is_better = [&](member_index m) {
         auto limit
@@ -525,38 +514,55 @@ private:
           || (!has_unsettled_voters_ && move_one_leader(true, is_loaded));
   }
 
-  /// Moves the largest follower that helps. The sizes of partitions decide,
-  /// because a disk reports freed space only much later.
-  void relieve_disk(member_index from) {
-    const auto& source = in_.members[from];
-    auto held = nodes_[from].bytes;
-    std::pair<row*, place> chosen;
-    for (member_index m = 0; m < view_.members(); ++m) {
-      const auto& target = in_.members[m];
-      if (target.disk_free == 0
-          || share_of_disk(target.disk_used, target)
-               >= share_of_disk(source.disk_used, source)
-          || share_of_disk(held, source)
-               < share_of_disk(nodes_[m].bytes, target) + disk_share_gap)
-        continue;
-      for (auto& x : rows_)
-        if (x.may_move && x.leader() != from
-            && x.bytes > (chosen.first != nullptr ? chosen.first->bytes : 0)
-            && has_member(x.members.voters, from)
-            && share_of_disk(held - x.bytes, source)
-                 >= share_of_disk(nodes_[m].bytes + x.bytes, target))
-          if (auto slot = slot_after_copy(x, m, from))
-            chosen = {&x, {x.leader(), *slot}};
+  /// Begins the move that raises its receiver least. Later rounds find the
+  /// rest.
+  void begin_relief(const std::vector<replica_move>& moves,
+                    const std::vector<row*>& rows) {
+    const replica_move* first = nullptr;
+    auto least = max_passing_fill;
+    for (const auto& x : moves) {
+      auto bytes = bytes_of(*rows[x.row]);
+      if (disks_.has_room(x.to, bytes) && disks_.fill(x.to, bytes) <= least) {
+        first = &x;
+        least = disks_.fill(x.to, bytes);
+      }
     }
-    if (chosen.first != nullptr)
-      move(*chosen.first, chosen.second, move_reason::disk);
+    if (first != nullptr && may_begin_copy(*rows[first->row], first->to)) {
+      auto& x = *rows[first->row];
+      auto members = placement_.members_at(*x.ks, first->slot);
+      members.prefer(x.leader() != first->from ? x.leader() : first->to);
+      move(x, {members.voters.front(), first->slot}, move_reason::disk);
+    }
+    for (const auto& x : moves)
+      nodes_[x.to].is_reserved = true;
   }
 
   void spread_data() {
-    for (member_index m = 0; m < view_.members() && has_moves_left(); ++m)
-      if (share_of_disk(in_.members[m].disk_used, in_.members[m])
-          > crowded_disk_share)
-        relieve_disk(m);
+    std::vector<row*> rows(disks_.partitions().size());
+    for (auto& x : rows_)
+      rows[x.disk_row] = &x;
+    move_permit permit = [&](size_t i, member_index from) {
+      const auto* x = rows[i];
+      return x != nullptr && has_all_voters(*x)
+             && (in_.members[from].is_full ? x->may_leave_full_disk
+                                           : x->may_move)
+             && (x->leader() != from || !is_busy(*x)
+                 || disks_.fill(from) > crowded_fill);
+    };
+    for (auto m : disks_.fullest_first())
+      if (disks_.fill(m) > comfortable_fill && has_moves_left())
+        begin_relief(find_relief(disks_, m, permit), rows);
+  }
+
+  /// Slots move only when no partition does, and while all members take part.
+  bool needs_other_shares() const {
+    if (has_unsettled_voters_ || absent_)
+      return false;
+    auto shares = balanced_shares(disks_, in_.space);
+    for (member_index m = 0; m < view_.members(); ++m)
+      if (shares[m] != view_.at(m).ring_share)
+        return true;
+    return false;
   }
 
   std::vector<worker_outlook> outlook() {
@@ -580,11 +586,11 @@ private:
   const cluster_view& view_;
   const balance_input& in_;
   partition_placement placement_;
+  disk_model disks_;
   std::vector<placed_keyspace> keyspaces_;
   std::vector<row> rows_;
   /// By member index.
   std::vector<node> nodes_;
-  slot_finder slots_;
   std::vector<planned_move> moves_;
   /// The first member with slots that is not present.
   std::optional<member_index> absent_;
@@ -616,9 +622,10 @@ std::vector<partition_move> place_new_partitions(const cluster_view& view,
   return placement_planner{view, in}.found(ks);
 }
 
-uint16_t place_split_target(const cluster_view& view,
-                            const placed_keyspace& ks) {
+uint16_t place_split_target(const cluster_view& view, const placed_keyspace& ks,
+                            const cluster_space& space) {
   auto in = input_without_reports(view);
+  in.space = space;
   return placement_planner{view, in}.split_slot(ks);
 }
 

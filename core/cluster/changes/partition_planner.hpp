@@ -10,9 +10,6 @@
 
 namespace covey::core {
 
-/// A keyspace's instance, and the ID of one of its partitions.
-using partition_ref = std::pair<uint64_t, uint32_t>;
-
 /// Costs are microseconds of execution per second, so this is one worker.
 inline constexpr uint64_t worker_capacity_us = 1'000'000;
 /// The load of a worker with a lower cost is not worth a move.
@@ -25,7 +22,6 @@ struct partition_load {
   member_index leader = 0;
   std::vector<member_index> voters{};
   uint64_t cost_us = 0;
-  uint64_t bytes = 0;
   uint64_t term = 0;
   /// No split can divide the load.
   bool is_indivisible = false;
@@ -42,10 +38,6 @@ struct member_capacity {
   bool is_down = false;
   bool is_full = false;
   uint32_t workers = 1;
-  /// As in `told_load`.
-  uint64_t disk_used = 0;
-  uint64_t disk_free = 0;
-  uint64_t disk_room = UINT64_MAX;
   /// False while the member is sick or on probation.
   bool is_fit = true;
 };
@@ -55,6 +47,7 @@ struct balance_input {
   std::vector<member_capacity> members;
   /// Without the partitions that have no leader.
   std::map<partition_ref, partition_load> partitions;
+  cluster_space space{};
 };
 
 enum class move_reason : uint8_t {
@@ -97,6 +90,8 @@ struct balance_plan {
   std::vector<planned_move> moves;
   /// What to propose.
   std::optional<move_partitions> change;
+  /// Propose `adjust_ring_shares` instead.
+  bool adjusts_shares = false;
   /// Why no move can begin, or nothing.
   std::string waiting;
   /// By member index. Empty while the cluster is changing or degraded.
@@ -104,7 +99,7 @@ struct balance_plan {
 };
 
 /// Pure. In this order, it cancels moves that cannot end, relieves busy
-/// workers, evens out the numbers of leaders, and relieves full disks. A leader
+/// workers, evens out the numbers of leaders, and evens out the disks. A leader
 /// moves to another voter if that helps, and else with one replica.
 /// Members that are not up or not fit get nothing.
 balance_plan plan_balance(const cluster_view& view, const balance_input& in);
@@ -114,10 +109,11 @@ balance_plan plan_balance(const cluster_view& view, const balance_input& in);
 std::vector<partition_move> place_new_partitions(const cluster_view& view,
                                                  const placed_keyspace& ks);
 
-/// The slot for the target of the keyspace's pending split. It has few of the
-/// target's current founders, and then the leader and the replicas that have
-/// the fewest partitions.
-uint16_t place_split_target(const cluster_view& view,
-                            const placed_keyspace& ks);
+/// The slot for the target of the keyspace's pending split. Its replicas have
+/// room, and are few of the target's current founders. Among such slots, it has
+/// the least crowded disks, and then the leader and the replicas that have the
+/// fewest partitions.
+uint16_t place_split_target(const cluster_view& view, const placed_keyspace& ks,
+                            const cluster_space& space);
 
 } // namespace covey::core

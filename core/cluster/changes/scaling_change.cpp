@@ -99,6 +99,13 @@ std::string change(epoch& next, const end_scaling& x) {
   return {};
 }
 
+bool fulfils_order(const epoch& x, const member& who) {
+  const auto& order = x.scales.order;
+  return has_feature(x.version, feature::autoscaled_members)
+         && order.what == scaling::add && order.data_centre == who.data_centre
+         && order.rack == who.rack;
+}
+
 bool awaits_ordered_nodes(const epoch& x) {
   uint32_t members = 0;
   for (const auto& m : x.members)

@@ -17,4 +17,7 @@ std::string change(epoch& next, const end_scaling& x);
 /// Whether some nodes of the autoscaler's current step are not admitted yet.
 bool awaits_ordered_nodes(const epoch& x);
 
+/// Whether a new member is where the autoscaler has ordered one.
+bool fulfils_order(const epoch& x, const member& who);
+
 } // namespace covey::core

@@ -74,6 +74,9 @@ struct told_load {
   /// The bytes that fit before its disk counts as full, or UINT64_MAX if that
   /// is unknown. It is about a second old, and independent of `known`.
   uint64_t disk_room = UINT64_MAX;
+  /// The bytes that its files may take above the reserve, or 0 if that is
+  /// unknown. Like the other figures of the disk, it is independent of `known`.
+  uint64_t disk_capacity = 0;
 };
 
 /// What a member says of itself. Only it makes new versions.

@@ -32,7 +32,8 @@ bool same_places(const std::vector<member>& xs, const std::vector<member>& ys) {
       return false;
     if (holds_slots(x)
         && (x.name != y.name || x.rack != y.rack
-            || x.data_centre != y.data_centre || x.weight != y.weight))
+            || x.data_centre != y.data_centre || x.weight != y.weight
+            || x.ring_share != y.ring_share))
       return false;
   }
   return true;

@@ -52,10 +52,17 @@ std::vector<member> cache_members(const epoch& x) {
     = std::any_of(result.begin(), result.end(), [](const member& m) {
         return holds_slots(m) && !m.is_cache_suspended;
       });
-  for (auto& m : result)
+  for (auto& m : result) {
+    m.ring_share = full_ring_share;
     if (has_owner && m.is_cache_suspended)
       m.state = member_state::removed;
+  }
   return result;
+}
+
+bool only_changes_shares(const epoch& x, const member_change& c) {
+  auto m = x.find_member(c.member);
+  return c.kind == change_kind::weight && m && x.members[*m].weight == c.weight;
 }
 
 uint32_t keyspace_id(std::string_view name) {
@@ -207,6 +214,7 @@ std::vector<member> members_after_change(const epoch& x) {
   }
   auto result = x.members;
   for (auto& m : result) {
+    m.ring_share = m.next_ring_share;
     auto i = entries.find(m.id);
     if (i == entries.end() || i->second.kind == change_kind::replication)
       continue;
@@ -245,6 +253,7 @@ std::vector<bool> lost_members(const epoch& x) {
 epoch target_of(const epoch& x) {
   auto result = x;
   for (auto& m : result.members) {
+    m.ring_share = m.next_ring_share;
     if (m.state == member_state::joining)
       m.state = member_state::up;
     else if (m.state == member_state::leaving)

@@ -46,6 +46,11 @@ enum class member_state : uint8_t {
   removed = 3,
 };
 
+/// The limits of a member's ring share. With fewer virtual nodes, its number of
+/// slots would depend on chance.
+inline constexpr uint32_t min_ring_share = 8;
+inline constexpr uint32_t full_ring_share = 256;
+
 /// A node as the epoch knows it.
 struct member {
   uuid id;
@@ -60,7 +65,18 @@ struct member {
   uint64_t voter = 0;
   /// It has failed or stopped, so the others own its cache slots.
   bool is_cache_suspended = false;
+  /// It was admitted for an order of the autoscaler, which may retire it again.
+  bool is_autoscaled = false;
+  /// Its virtual nodes for each unit of weight. The planner lowers the share of
+  /// a member whose disk is too small for its slots.
+  uint32_t ring_share = full_ring_share;
+  /// Its share once the active change has finished.
+  uint32_t next_ring_share = full_ring_share;
 };
+
+inline uint32_t ring_share_percent(const member& x) {
+  return 100 * x.ring_share / full_ring_share;
+}
 
 /// Where a member takes connections.
 struct member_address {
@@ -96,7 +112,8 @@ enum class change_kind : uint8_t {
   remove = 3,
   /// `member` is joining in the place of `other`, which is leaving.
   replace = 4,
-  /// `member` is to have `weight`.
+  /// `member` is to have `weight`. If it has that weight already, only ring
+  /// shares change.
   weight = 5,
   /// `member` and others were given up by force: those that are left copy what
   /// is left from each other.
@@ -365,7 +382,11 @@ const replication_spec& replication_after_change(const epoch& x,
                                                  const keyspace& ks);
 
 /// `members_after_change`, in which only the owners of cache slots hold slots.
+/// Caches use no disk, so all members have full ring shares.
 std::vector<member> cache_members(const epoch& x);
+
+/// Whether `c` only moves slots to disks with more room.
+bool only_changes_shares(const epoch& x, const member_change& c);
 
 /// The names of those whose replication `c` changes, without removed ones.
 std::vector<std::string> keyspaces_of(const epoch& x, const member_change& c);

@@ -56,6 +56,7 @@ constexpr uint32_t flag_default_replication = 1U << 31;
 constexpr uint8_t flag_voter = 128;
 /// In a member's state.
 constexpr uint8_t flag_cache_suspended = 64;
+constexpr uint8_t flag_autoscaled = 32;
 
 void append(byte_writer& out, const uuid& x) {
   out.u64(x.high);
@@ -79,13 +80,16 @@ void append_identity(byte_writer& out, const member& x) {
   out.u16(x.port);
   out.bytes(x.rack);
   out.bytes(x.data_centre);
-  out.u32(x.weight);
+  // The upper bytes are 0 with full ring shares, as release 0.6.0 requires.
+  out.u32(x.weight | (full_ring_share - x.ring_share) << 16
+          | (full_ring_share - x.next_ring_share) << 24);
 }
 
 void append(byte_writer& out, const member& x) {
   append_identity(out, x);
   out.u8(static_cast<uint8_t>(x.state) | (x.voter != 0 ? flag_voter : 0)
-         | (x.is_cache_suspended ? flag_cache_suspended : 0));
+         | (x.is_cache_suspended ? flag_cache_suspended : 0)
+         | (x.is_autoscaled ? flag_autoscaled : 0));
   if (x.voter != 0)
     out.u64(x.voter);
 }
@@ -204,6 +208,8 @@ void mix(byte_writer& out, const member& x) {
   append_identity(out, x);
   if (x.is_cache_suspended)
     out.u8(flag_cache_suspended);
+  if (x.is_autoscaled)
+    out.u8(flag_autoscaled);
   if (x.voter != 0)
     out.u64(x.voter);
 }
@@ -297,11 +303,15 @@ bool read(byte_reader& in, member& x) {
   x.port = in.u16();
   x.rack = in.bytes();
   x.data_centre = in.bytes();
-  x.weight = in.u32();
+  auto weight = in.u32();
+  x.weight = weight & UINT16_MAX;
+  x.ring_share = full_ring_share - (weight >> 16 & UINT8_MAX);
+  x.next_ring_share = full_ring_share - (weight >> 24);
   auto state = in.u8();
-  x.state
-    = static_cast<member_state>(state & ~(flag_voter | flag_cache_suspended));
+  x.state = static_cast<member_state>(
+    state & ~(flag_voter | flag_cache_suspended | flag_autoscaled));
   x.is_cache_suspended = (state & flag_cache_suspended) != 0;
+  x.is_autoscaled = (state & flag_autoscaled) != 0;
   if ((state & flag_voter) != 0)
     x.voter = in.u64();
   return in.ok() && is_host(x.host);

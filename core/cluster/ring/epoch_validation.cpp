@@ -95,6 +95,10 @@ private:
     if (x.weight < 1 || x.weight > max_weight)
       problem(label + ": weight " + std::to_string(x.weight)
               + " is out of range; use 1 to 64");
+    if (std::min(x.ring_share, x.next_ring_share) < min_ring_share
+        || std::max(x.ring_share, x.next_ring_share) > full_ring_share
+        || (epoch_.changes.empty() && x.ring_share != x.next_ring_share))
+      problem(label + ": invalid ring share; the epoch is damaged");
     if (!x.rack.empty())
       check_name(label + ": rack", x.rack);
     if (!x.data_centre.empty())

@@ -25,14 +25,14 @@ std::vector<virtual_node> virtual_nodes_of(const std::vector<member>& members) {
   size_t n = 0;
   for (auto& m : members)
     if (holds_slots(m))
-      n += size_t{m.weight} * ring::virtual_nodes_per_weight;
+      n += size_t{m.weight} * m.ring_share;
   std::vector<virtual_node> result;
   result.reserve(n);
   std::string text;
   for (size_t i = 0; i < members.size(); ++i) {
     if (!holds_slots(members[i]))
       continue;
-    auto last = members[i].weight * ring::virtual_nodes_per_weight;
+    auto last = members[i].weight * members[i].ring_share;
     for (uint32_t j = 0; j < last; ++j) {
       text = members[i].name;
       text += '/';
@@ -258,8 +258,16 @@ ring::ring(const std::vector<member>& members, const replication_spec& spec) {
   size_t start = 0;
   for (uint32_t slot = 0; slot < slot_count; ++slot) {
     auto position = slot_position(static_cast<uint16_t>(slot));
+    auto previous_start = start;
     while (start < nodes.size() && nodes[start].position < position)
       ++start;
+    // Slots between the same two virtual nodes have the same list.
+    if (slot > 0 && start == previous_start) {
+      table_.resize(table_.size() + stride_);
+      std::copy_n(table_.end() - 2 * ptrdiff_t{stride_}, stride_,
+                  table_.end() - stride_);
+      continue;
+    }
     choice.start();
     seen.clear();
     for (size_t i = 0; i < nodes.size(); ++i) {

@@ -46,7 +46,7 @@ bool same_homes(const preference_list& x, const preference_list& y);
 /// The table of preference lists of one replication group in one epoch: a pure
 /// function of the members and the spec. Immutable.
 ///
-/// A member of weight w has w * 256 virtual nodes, at hash64("name/i"). Walking
+/// A member has weight * ring_share virtual nodes, at hash64("name/i"). Walking
 /// clockwise from the slot's position, distinct members become homes. With
 /// `per_data_centre`, each data centre takes its number; within a data centre
 /// (or within the cluster, for `total`) a member of a rack not used yet is
@@ -59,7 +59,6 @@ bool same_homes(const preference_list& x, const preference_list& y);
 /// Sources: Karger et al. 1997; DeCandia et al. (Dynamo) 2007, section 6.2.
 class ring {
 public:
-  static constexpr uint32_t virtual_nodes_per_weight = 256;
   static constexpr uint32_t max_fallbacks = 16;
   /// Of one slot, while it moves.
   static constexpr uint32_t max_homes = 16;

@@ -129,6 +129,8 @@ scaling_outlook scaler::outlook(const scaling_look& x) const {
   result.disk_growth = disks_.per_s() / static_cast<double>(n);
   result.hours = hours(x, result.join_s);
   result.failures = failures_;
+  result.space = x.space;
+  result.missing_copy = x.missing_copy;
   return result;
 }
 

@@ -47,6 +47,9 @@ struct scaling_look {
   uint64_t random = 0;
   /// Members that most agree are down, those that are joining, too.
   std::vector<member_index> down{};
+  /// As in `scaling_outlook`.
+  cluster_space space{};
+  std::string missing_copy{};
 };
 
 /// What a node that never acts tells of why; clients know it by that.

@@ -1,6 +1,7 @@
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
 
 #include "covey/core/cluster/changes/partition_planner.hpp"
+#include "covey/core/cluster/scaling/room_forecast.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -41,11 +42,6 @@ double busy_of(const node_load& x) {
   return x.busy;
 }
 
-double disk_of(const node_load& x) {
-  auto all = static_cast<double>(x.disk_used + x.disk_free);
-  return all == 0 ? 0 : static_cast<double>(x.disk_used) / all;
-}
-
 /// "covey-r1-" for "covey-r1-4"; empty unless it is named like a pod of a
 /// StatefulSet.
 std::string_view series_of(std::string_view name) {
@@ -77,9 +73,12 @@ public:
       return add("the cluster has " + std::to_string(load_.size())
                  + " nodes, but at least " + std::to_string(least_)
                  + " are required");
-    if (auto why = why_no_room(); !why.empty())
-      return add(why);
+    auto for_room = by_room();
+    if (for_room && for_room->what == scaling::add)
+      return *for_room;
     auto result = by_load();
+    if (for_room && result.what != scaling::add)
+      return *for_room;
     if (outlook_.hours.quiet && result.what != scaling::stay)
       return stay("scaling is deferred during a scheduled quiet period: "
                   + result.why);
@@ -109,17 +108,39 @@ private:
              : "rebalancing for an earlier change is still in progress";
   }
 
-  /// A disk is too full, or will be before a node could help.
-  std::string why_no_room() const {
-    const auto& full = *std::max_element(load_.begin(), load_.end(),
-                                         [](const auto& x, const auto& y) {
-                                           return disk_of(x) < disk_of(y);
-                                         });
+  /// A small disk can reach its reserve below the target.
+  bool is_at_reserve(const node_load& x) const {
+    auto disk = outlook_.space.disk_of(x.who);
+    return disk.capacity != 0 && disk.room == 0;
+  }
+
+  /// Nothing while all disks have room.
+  std::optional<scaling_advice> by_room() const {
+    const auto& full = *std::max_element(
+      load_.begin(), load_.end(), [this](const auto& x, const auto& y) {
+        return std::pair{is_at_reserve(x), disk_share(x)}
+               < std::pair{is_at_reserve(y), disk_share(y)};
+      });
+    auto why = why_no_room(full);
+    if (why.empty())
+      return std::nullopt;
+    auto share = disk_share(full);
+    auto advice
+      = advise_on_room(epoch_, outlook_.space, load_, full,
+                       share > goals_.disk ? goals_.disk : to_spare * share);
+    return advice.where ? add(why, *advice.where)
+                        : stay(why + "; " + advice.obstacle);
+  }
+
+  /// The disk is too full, or will be before a node could help.
+  std::string why_no_room(const node_load& full) const {
     auto disk = "the disk of " + member_of(full).name;
-    if (disk_of(full) > goals_.disk)
-      return disk + " is " + percent(disk_of(full)) + " full; the target is "
+    if (is_at_reserve(full))
+      return disk + " is full";
+    if (disk_share(full) > goals_.disk)
+      return disk + " is " + percent(disk_share(full)) + " full; the target is "
              + percent(goals_.disk);
-    auto room = (goals_.disk - disk_of(full))
+    auto room = (goals_.disk - disk_share(full))
                 * static_cast<double>(full.disk_used + full.disk_free);
     auto lead_s = static_cast<double>(2 * outlook_.join_s + hour_s);
     if (outlook_.disk_growth * lead_s <= room)
@@ -148,9 +169,10 @@ private:
                       + ", but more nodes would not help: " + leaders.obstacle);
       else
         return add(figure
-                   + ", and the other nodes have no room for its "
-                     "partitions; the target is "
-                   + percent(goals_.busy));
+                     + ", and the other nodes have no room for its "
+                       "partitions; the target is "
+                     + percent(goals_.busy),
+                   {member_of(x).data_centre, {}});
     }
     return result;
   }
@@ -231,9 +253,11 @@ private:
     return result;
   }
 
-  /// To the data centre that has most to do, and there to a rack that replicas
-  /// lack, or else the smallest one.
-  scaling_advice add(const std::string& why) const {
+  /// Unless `where` names them: to the data centre that has most to do, and
+  /// there to the smallest rack. A rack that replicas lack comes first in any
+  /// case.
+  scaling_advice add(const std::string& why,
+                     const node_place& where = {}) const {
     if (load_.size() >= most_)
       return stay(why + "; however, the cluster already has "
                   + std::to_string(load_.size())
@@ -255,15 +279,17 @@ private:
         most = busy;
         result.data_centre = name;
       }
+    if (!where.data_centre.empty())
+      result.data_centre = where.data_centre;
     auto fewest = INT32_MAX;
     uint32_t in_use = 0;
-    for (const auto& [where, nodes] : racks) {
-      if (where.first != result.data_centre)
+    for (const auto& [rack, nodes] : racks) {
+      if (rack.first != result.data_centre)
         continue;
       ++in_use;
       if (nodes < fewest) {
         fewest = nodes;
-        result.rack = where.second;
+        result.rack = where.rack.empty() ? rack.second : where.rack;
       }
     }
     set_size(result);
@@ -320,11 +346,20 @@ private:
       return stay("the cluster is at its minimum size and has enough capacity");
     if (!is_spared(lightest()))
       return stay("the cluster is the right size for its load");
+    if (std::none_of(load_.begin(), load_.end(), [this](const node_load& x) {
+          return member_of(x).is_autoscaled;
+        }))
+      return stay("fewer nodes would do, but the autoscaler retires only nodes "
+                  "that it has added; use 'covey decommission' for others");
+    if (!outlook_.missing_copy.empty())
+      return stay("no node is retired while data is short of copies: "
+                  + outlook_.missing_copy);
     const auto* who = least_needed();
     if (who == nullptr)
       return stay(
-        "no node can be retired: the keyspaces need the current replicas and "
-        "racks, or the candidate is the only member with autoscale.program");
+        "no node can be retired: the keyspaces need the current replicas, "
+        "racks and disks, or the candidate is the only member with "
+        "autoscale.program");
     scaling_advice result;
     result.what = scaling::retire;
     result.who = who->who;
@@ -346,7 +381,7 @@ private:
     auto left = weight() - gone;
     double disk = 0;
     for (const auto& x : load_)
-      disk = std::max(disk, disk_of(x));
+      disk = std::max(disk, disk_share(x));
     return left > 0 && work() / left <= to_spare * goals_.busy
            && disk * weight() / left <= to_spare * goals_.disk;
   }
@@ -385,7 +420,8 @@ private:
       auto in_rack = racks[{m.data_centre, m.rack}];
       auto scales = m.id == epoch_.scales.who;
       // Somebody has to free the machine of who goes.
-      if ((scales && standby_scaler(epoch_, load_) == nullptr)
+      if (!m.is_autoscaled
+          || (scales && standby_scaler(epoch_, load_) == nullptr)
           || (in_rack == 1 && racks_in[m.data_centre] <= replicas))
         continue;
       // "n10" comes after "n9".
@@ -396,7 +432,8 @@ private:
     for (const auto& candidate : candidates) {
       const auto& m = member_of(*candidate.second);
       if (is_spared(m.weight) && !would_leave_gap(m)
-          && make_next(epoch_, leave_member{m.id}).next)
+          && has_room_without(epoch_, outlook_.space, load_,
+                              candidate.second->who, to_spare * goals_.disk))
         return candidate.second;
     }
     return nullptr;

@@ -2,43 +2,15 @@
 
 #pragma once
 
-#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/changes/cluster_space.hpp"
 #include "covey/core/cluster/scaling/calendar.hpp"
+#include "covey/core/cluster/scaling/node_load.hpp"
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
 namespace covey::core {
-
-/// What the leaders of partitions cost a member's busiest worker, in
-/// microseconds per second.
-struct leader_load {
-  uint32_t cost_us = 0;
-  /// After the moves that are planned or running.
-  uint32_t planned_us = 0;
-  /// Why no new node could take a part of the planned load, or nothing.
-  std::string obstacle{};
-};
-
-/// What one member has done lately.
-struct node_load {
-  member_index who = 0;
-  bool up = true;
-  /// Most agree that it is.
-  bool down = false;
-  /// It has told the rest.
-  bool tells = true;
-  /// Share of its processors that it was busy for.
-  double busy = 0;
-  uint64_t requests_per_s = 0;
-  uint64_t p99_us = 0;
-  uint64_t disk_used = 0;
-  uint64_t disk_free = 0;
-  /// It could have nodes added and retired.
-  bool may_scale = true;
-  leader_load leaders{};
-};
 
 struct scaling_goals {
   /// Shares that no node should exceed for long: of its processors, and of its
@@ -63,6 +35,9 @@ struct scaling_outlook {
   uint64_t join_s = 0;
   /// Orders that were given up, one after the other, until now.
   uint32_t failures = 0;
+  cluster_space space{};
+  /// Names some data that is short of copies, or is empty.
+  std::string missing_copy{};
 };
 
 struct scaling_advice {
@@ -88,9 +63,10 @@ const member* standby_scaler(const epoch& x,
 /// Pure. `load` has the members of `x` that hold slots, each once. A member
 /// that is busy with leading partitions is judged by its planned load.
 /// Otherwise the median counts, so that one node that is slow, or lies, moves
-/// nothing. A retired member is one whose going leaves every keyspace its
-/// replicas on as many racks, and whose load the others can take with some to
-/// spare: so that none has to be added at once.
+/// nothing. A node is added for a full disk only if the planner could use it.
+/// A retired member is one that the autoscaler has added, whose going leaves
+/// every keyspace its replicas on as many racks, and whose load the others can
+/// take with some to spare: so that none has to be added at once.
 scaling_advice advise(const epoch& x, const std::vector<node_load>& load,
                       const scaling_goals& goals,
                       const scaling_outlook& outlook = {});

@@ -179,6 +179,7 @@ function describe_change(x) {
     "is removed": `Removing ${x.member}`,
     "takes the place of": `Replacing ${x.other} with ${x.member}`,
     "gets the weight": `Changing the weight of ${x.member} to ${x.weight}`,
+    "makes room": "Moving slots to disks with more room",
     "was given up by force": `Recovering from the forced removal of ${x.member}`,
     "gets replication": `Changing the replication of ${x.member} to ${x.replication}`,
   }[x.kind] ?? `Changing ${x.member}`;

@@ -388,7 +388,7 @@ CAF_TEST(a power cut leaves all pieces of an operation or none) {
 
 CAF_TEST(one large value is logged in fragments and survives a restart) {
   partition_node_options options;
-  options.replicas.limits.value_bytes = 16 << 20;
+  options.replicas.value_bytes = 16 << 20;
   cluster x{3, 1, 3, 1, options};
   size_t largest = 0;
   x.on_frame = [&largest](const core::host_frame& frame) {

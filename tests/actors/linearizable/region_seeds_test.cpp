@@ -64,7 +64,7 @@ partition_node_options options_of(uint64_t seed, planted_bug bug) {
   auto result = test::options_for(seed, bug);
   auto& replicas = result.replicas;
   replicas.execution.procedures = &procedures_with_flushdb();
-  replicas.limits.value_bytes = 4 << 20;
+  replicas.value_bytes = 4 << 20;
   replicas.execution.request_retention_ms = 600'000;
   // Each page costs a round trip, so pages are larger than in one data centre.
   replicas.retained_bytes = has_small_pages(seed) ? 100'000 : 32 << 20;

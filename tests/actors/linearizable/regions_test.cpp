@@ -37,7 +37,7 @@ test::cluster_shape led_from_the_east(uint32_t partitions) {
 partition_node_options with_large_values(core::raft::planted_bug bug) {
   partition_node_options result;
   result.replicas.raft.planted = bug;
-  result.replicas.limits.value_bytes = 4 << 20;
+  result.replicas.value_bytes = 4 << 20;
   return result;
 }
 

@@ -68,6 +68,34 @@ class GrowthTest(PresetCase):
             wanted = str(database).encode()
             wait_until(lambda: client.run(["GET", "order"]) == wanted, WAIT_SECONDS, "the value")
 
+    def test_a_leader_without_presets_or_ports_has_the_limits_and_events_of_the_cluster(self):
+        cluster = self.start_preset(3)
+        added = cluster.add_joiner("n4")
+        added.knobs = {"cluster.join": cluster["n1"].address, "redis.port": 0}
+        added.knobs |= {"node.name": "n4", "node.port": added.port}
+        added.knobs["node.data-directory"] = added.data
+        added.start()
+        self.wait_for_members(4)
+
+        def led_database():
+            led = json.loads(self.done(cluster.covey("balance", "--json")))["partitions"]
+            names = [x["keyspace"] for x in led if x["leader"] == "n4"]
+            return next((x[2:] for x in names if x.startswith("db")), None)
+
+        database = wait_until(led_database, WAIT_SECONDS, "the new node leads a database")
+        client, subscriber = self.connect_redis(), self.connect_redis()
+        client.run_pipeline([["SELECT", database], ["CONFIG", "SET", "notify-keyspace-events", "Ex"]])
+        subscriber.run(["SUBSCRIBE", f"__keyevent@{database}__:expired"])
+        self.assertEqual(client.run(["SET", "report", b"x" * 2_000_000, "PX", 1]), "+OK")
+        self.assertEqual(subscriber.read()[2], b"report")
+        self.done(cluster.covey("settings", "set", "limits.value-bytes=1000"))
+
+        def is_refused():
+            client.run(["DEL", "sparse"])
+            return "1000" in str(client.run(["APPEND", "sparse", b"x" * 2000]))
+
+        wait_until(is_refused, WAIT_SECONDS, "the leader has the lower limit")
+
     def test_a_mistyped_rack_is_held_until_the_operator_admits_it(self):
         cluster = self.make_cluster(2)
         first, second = cluster

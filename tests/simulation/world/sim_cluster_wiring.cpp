@@ -114,7 +114,7 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
     // As with the defaults, a snapshot needs seconds to fill the reserve.
     replicas.snapshot_page_bytes = small_reserve_bytes / 16;
     replicas.snapshot_bytes_per_s = small_reserve_bytes / 2;
-    replicas.limits.bytes_returned = small_reply_bytes;
+    replicas.bytes_returned = small_reply_bytes;
     replicas.execution.request_retention_ms = short_retention_ms;
   }
   auto& partitions = result.partitions.partitions.replicas;

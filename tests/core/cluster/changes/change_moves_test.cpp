@@ -41,10 +41,10 @@ uint32_t slots_of(const epoch& x, member_index m) {
          + ring{x.members, x.keyspaces[2].replication}.slots_of(m);
 }
 
-uint32_t sum(const move_counts& x) {
+uint32_t sum(const move_sizes& x) {
   uint32_t result = 0;
-  for (const auto& [way, slots] : x)
-    result += slots;
+  for (const auto& [way, size] : x)
+    result += size.slots;
   return result;
 }
 
@@ -72,7 +72,7 @@ CAF_TEST(who is gone is not copied from) {
   moves = moves_of_change(replaced, replaced.members[6].id);
   auto whole = moves.find({std::nullopt, member_index{6}});
   CAF_REQUIRE(whole != moves.end());
-  CAF_CHECK(whole->second > slots_of(x, 2) / 2);
+  CAF_CHECK(whole->second.slots > slots_of(x, 2) / 2);
 }
 
 CAF_TEST(a change that waits moves what is left when its turn comes) {
@@ -80,7 +80,7 @@ CAF_TEST(a change that waits moves what is left when its turn comes) {
   auto first = with(x, leave_member{x.members[0].id});
   auto both = with(first, leave_member{x.members[1].id});
   auto alone = moves_of_change(both, x.members[0].id);
-  CAF_CHECK(alone == moves_of_change(first, x.members[0].id));
+  CAF_CHECK_EQUAL(sum(alone), sum(moves_of_change(first, x.members[0].id)));
   // By then the first has gone, and the second has taken over some of it.
   auto second = moves_of_change(both, x.members[1].id);
   CAF_CHECK(sum(second) > slots_of(x, 1));

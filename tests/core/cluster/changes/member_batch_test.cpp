@@ -96,9 +96,9 @@ CAF_TEST(doubling moves half of the replicas and only to new members) {
   CAF_CHECK_EQUAL(count_changes(x), 1u);
   CAF_CHECK_EQUAL(moves_of(view_of(x)).awaited.size(), 100u);
   uint32_t moved = 0;
-  for (const auto& [way, slots] : moves_of_change(x, numbered(150).id)) {
+  for (const auto& [way, size] : moves_of_change(x, numbered(150).id)) {
     CAF_REQUIRE(way.first && *way.first < 100 && way.second >= 100);
-    moved += slots;
+    moved += size.slots;
   }
   CAF_CHECK(moved > slot_count * 3 * 0.48 && moved < slot_count * 3 * 0.52);
   x = after(x, finish(x));

@@ -160,7 +160,7 @@ CAF_TEST(slots have the homes of both replications meanwhile) {
   CAF_CHECK(need->met(only(0)));
   uint32_t slots = 0;
   for (const auto& move : moves_of_change(y, y.changes.front().member))
-    slots += move.second;
+    slots += move.second.slots;
   CAF_CHECK_EQUAL(slots, 2 * slot_count);
 }
 

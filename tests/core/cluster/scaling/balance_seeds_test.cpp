@@ -365,34 +365,11 @@ CAF_TEST(a copy is cancelled if its new replica is down or full) {
 CAF_TEST(a copy needs room) {
   auto x = cluster_with_a_copy();
   x.follow_epoch();
-  for (auto& [ref, load] : x.in.partitions)
-    load.bytes = 1000;
-  x.in.members.resize(4);
-  x.in.members[3].disk_room = 1500;
+  for (const auto& [ref, load] : x.in.partitions)
+    x.in.space.partition_bytes[ref] = 1000;
+  x.in.space.disks.assign(4, {1'000'000, 900'000});
+  x.in.space.disks[3].room = 1200;
   CAF_CHECK_EQUAL(x.run(3), 0U);
-}
-
-CAF_TEST(followers leave a crowded disk until the shares are even) {
-  balanced_cluster x{one_site(5), make_linearizable("default", 16)};
-  x.follow_epoch();
-  for (auto& [ref, load] : x.in.partitions)
-    load.bytes = 100;
-  // The disks report the same figures throughout.
-  x.in.members.assign(5, {true, false, false, 1, 1000, 3000});
-  x.in.members[0].disk_free = 500;
-  auto leaders = x.leaders();
-  auto held = [&x] {
-    return std::count_if(x.in.partitions.begin(), x.in.partitions.end(),
-                         [](const auto& p) {
-                           const auto& voters = p.second.voters;
-                           return std::count(voters.begin(), voters.end(), 0);
-                         });
-  };
-  CAF_REQUIRE_GREATER(held(), 6);
-  x.run(2 * rounds_per_minute);
-  CAF_CHECK(held() == 5 || held() == 4);
-  CAF_CHECK(x.leaders() == leaders);
-  CAF_CHECK_EQUAL(x.run(15 * rounds_per_minute), 0U);
 }
 
 CAF_TEST(an upgraded cluster gets an epoch only if that changes something) {
