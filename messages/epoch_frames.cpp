@@ -169,11 +169,11 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
   if (in.alter() || !in.replication().empty())
     return in;
   auto policy = core::parse_policy(in.policy());
-  if (policy == core::conflict_policy::linearizable)
+  if (policy == core::conflict_policy::cache)
+    in.set_replication("1");
+  else if (policy)
     in.set_replication(
       std::to_string(std::min<long>(members, core::default_replicas)));
-  else if (policy == core::conflict_policy::cache)
-    in.set_replication("1");
   return in;
 }
 

@@ -55,8 +55,8 @@ void to_wire(const epoch_outcome& in, Reply& out) {
   out.set_plan(in.plan);
 }
 
-/// A new linearizable keyspace has three replicas, or one on each member. A new
-/// cache has one.
+/// A new keyspace whose policy is named has three replicas, or one on each
+/// member. A new cache has one.
 wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
                                                const core::epoch& now);
 

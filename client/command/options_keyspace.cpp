@@ -274,10 +274,8 @@ void add_keyspace_command(CLI::App& app, options& out) {
     if ((out.change.ordered() || out.change.transactions() == 2)
         && out.change.policy().empty())
       throw CLI::RequiredError{"--policy linearizable"};
-    if (out.change.replication().empty()
-        && out.change.policy() != "linearizable"
-        && out.change.policy() != "cache")
-      throw CLI::RequiredError{"--replication"};
+    if (out.change.replication().empty() && out.change.policy().empty())
+      throw CLI::RequiredError{"--policy or --replication"};
   });
   auto& alter = add_verb(cmd, out, "alter",
                          "Change the specified settings of a keyspace");

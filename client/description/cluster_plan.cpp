@@ -205,9 +205,7 @@ std::string cluster_plan::set_keyspace(const std::string& name,
   request.set_together(current && !request.replication().empty());
   if (!current
       && with_default_replication(request, epoch_).replication().empty())
-    return "there is no keyspace " + name
-           + "; to add it, give its policy, and its replication unless it is "
-             "linearizable or a cache";
+    return "there is no keyspace " + name + "; to add it, give its policy";
   return change_keyspace(request, {"keyspace " + name
                                    + (current ? " changes " : " is added with ")
                                    + details});

@@ -108,9 +108,8 @@ void disk_model::count(const partition& x, double sign) {
   }
 }
 
-std::optional<size_t> disk_model::row_of(const keyspace& ks,
-                                         uint32_t id) const {
-  auto i = rows_.find({ks.instance, id});
+std::optional<size_t> disk_model::row_of(const partition_ref& x) const {
+  auto i = rows_.find(x);
   return i != rows_.end() ? std::optional{i->second} : std::nullopt;
 }
 

@@ -11,7 +11,8 @@ namespace covey::core {
 /// A *fill* is the planned data of a member, divided by its capacity. Below
 /// this fill, no replica moves only to relieve the disk.
 inline constexpr double comfortable_fill = 0.25;
-/// Above this fill, busy leaders and leaderless slots move too.
+/// Above this fill, busy leaders and leaderless slots move too, and partitions
+/// make way for each other.
 inline constexpr double crowded_fill = 0.5;
 /// Above this fill, a replica may also move to another data centre.
 inline constexpr double critical_fill = 0.8;
@@ -68,7 +69,7 @@ public:
   const std::vector<partition>& partitions() const {
     return partitions_;
   }
-  std::optional<size_t> row_of(const keyspace& ks, uint32_t id) const;
+  std::optional<size_t> row_of(const partition_ref& x) const;
 
   /// With `extra` more bytes. It is 0 for an unknown disk.
   double fill(member_index m, double extra = 0) const;

@@ -1,15 +1,18 @@
 #include "covey/core/cluster/changes/disk_relief.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 namespace covey::core {
 
 namespace {
 
-/// Receivers stay below this part of the source's fill, so that noise in the
-/// sizes moves nothing back.
-constexpr double relief_gain = 0.95;
+/// Receivers stay below this part of the source's fill, so that a copy is worth
+/// its cost, and noise in the sizes moves nothing back.
+constexpr double relief_gain = 0.88;
+/// A change is planned only once, and should leave the balancer nothing to do.
+constexpr double placing_gain = 0.97;
 /// The limits of the search for several moves.
 constexpr int max_relief_depth = 2;
 constexpr size_t max_relief_moves = 10;
@@ -23,18 +26,23 @@ public:
     : model_(model), permit_(permit), source_(from),
       may_change_data_centre_(model.fill(from) > critical_fill
                               || !model.has_room(from)) {
+    auto gain = model.view().change() != nullptr ? placing_gain : relief_gain;
     // A member that cannot take its part gives it to any member that can.
     goal_ = model.has_room(from)
-              ? std::min(relief_gain * model.fill(from), max_passing_fill)
+              ? std::min(gain * model.fill(from), max_passing_fill)
               : max_passing_fill;
   }
 
   std::vector<replica_move> run() {
     if (auto single = best_single(source_))
       return {*single};
-    if (!stands_out() || !make_way_for_one(source_, max_relief_depth))
+    // Within a change, several moves only choose where a new replica goes.
+    auto is_worthwhile = model_.view().change() != nullptr
+                         || model_.fill(source_) > crowded_fill;
+    if (!is_worthwhile || !stands_out()
+        || !make_way_for_one(source_, max_relief_depth))
       return {};
-    auto result = moves_;
+    auto result = moves_in_order();
     undo_to(0);
     return result;
   }
@@ -91,18 +99,6 @@ private:
     return result;
   }
 
-  std::optional<replica_move> move_of(size_t row, member_index from,
-                                      member_index to) {
-    const auto& x = model_.partitions()[row];
-    if (x.is_planned_on(to))
-      return std::nullopt;
-    auto slot
-      = model_.slot_for(row, member_set_key{x.holders}.replacing(from, to));
-    if (!slot)
-      return std::nullopt;
-    return replica_move{row, from, to, x.slot, *slot};
-  }
-
   /// The move that leaves the fuller of its two members least full. It prefers
   /// a move that can start at once.
   std::optional<replica_move> best_single(member_index from) {
@@ -122,7 +118,7 @@ private:
                         std::max(fill, model_.fill(from, -x.bytes)), fill};
         if (result && best <= rank)
           continue;
-        if (auto move = move_of(row, from, to)) {
+        if (auto move = move_of_replica(model_, row, from, to)) {
           result = move;
           best = rank;
         }
@@ -148,7 +144,8 @@ private:
       for (const auto& move : emptiest_receivers(*row, from)) {
         auto before = moves_.size();
         apply(move);
-        if (lower(move.to, depth - 1) && lower(from, depth - 1))
+        if (lower(move.to, depth - 1) && lower(from, depth - 1)
+            && (before != 0 || !moves_in_order().empty()))
           return true;
         undo_to(before);
       }
@@ -162,7 +159,7 @@ private:
       if (is_receiver(from, to)
           && bytes + model_.disks()[to].in_slots
                <= goal_ * model_.disks()[to].capacity)
-        if (auto move = move_of(row, from, to))
+        if (auto move = move_of_replica(model_, row, from, to))
           result.push_back(*move);
     std::stable_sort(result.begin(), result.end(), [&](auto x, auto y) {
       return model_.fill(x.to, bytes) < model_.fill(y.to, bytes);
@@ -183,6 +180,41 @@ private:
         return false;
     }
     return true;
+  }
+
+  /// The applied moves in an order in which each has room, and raises its
+  /// receiver least. Empty if there is none. A change makes them all at once.
+  std::vector<replica_move> moves_in_order() const {
+    if (model_.view().change() != nullptr)
+      return moves_;
+    auto bytes_of = [this](const replica_move& x) {
+      return model_.partitions()[x.row].bytes;
+    };
+    // By member: what it has gained so far, and what it gains in the end.
+    std::map<member_index, double> gained;
+    std::map<member_index, double> in_all;
+    for (const auto& x : moves_) {
+      in_all[x.to] += bytes_of(x);
+      in_all[x.from] -= bytes_of(x);
+    }
+    auto fill_after = [&](const replica_move& x) {
+      auto room = model_.disks()[x.to].eventual_room - gained[x.to];
+      return copy_margin * bytes_of(x) > room
+               ? HUGE_VAL
+               : model_.fill(x.to, gained[x.to] + bytes_of(x) - in_all[x.to]);
+    };
+    auto result = moves_;
+    for (auto next = result.begin(); next != result.end(); ++next) {
+      std::iter_swap(
+        next, std::min_element(next, result.end(), [&](auto& x, auto& y) {
+          return fill_after(x) < fill_after(y);
+        }));
+      if (fill_after(*next) > max_passing_fill)
+        return {};
+      gained[next->to] += bytes_of(*next);
+      gained[next->from] -= bytes_of(*next);
+    }
+    return result;
   }
 
   void apply(const replica_move& x) {
@@ -221,6 +253,19 @@ bool apply_if_possible(disk_model& model,
 }
 
 } // namespace
+
+std::optional<replica_move> move_of_replica(disk_model& model, size_t row,
+                                            member_index from,
+                                            member_index to) {
+  const auto& x = model.partitions()[row];
+  if (x.is_planned_on(to) || !x.is_planned_on(from))
+    return std::nullopt;
+  auto slot
+    = model.slot_for(row, member_set_key{x.holders}.replacing(from, to));
+  if (!slot)
+    return std::nullopt;
+  return replica_move{row, from, to, x.slot, *slot};
+}
 
 std::vector<replica_move> find_relief(disk_model& model, member_index from,
                                       const move_permit& permit) {

@@ -80,12 +80,13 @@ public:
       auto unchanged = outlook();
       if (moves_leaders)
         spread_load();
+      // This reserves the room that a fuller disk waits for.
+      spread_data();
       // The numbers of leaders are uneven only until an absent member returns.
       if (moves_leaders && !absent_) {
         spread_leaders();
         result.outlook = is_paused ? unchanged : outlook();
       }
-      spread_data();
       if (moves_leaders && absent_ && begun_ == 0)
         result.waiting = view_.at(*absent_).name
                          + " is not up or not fit to lead, so partitions move "
@@ -96,6 +97,7 @@ public:
     if (proposes)
       result.change = move_partitions{view_.id(), changes()};
     result.moves = std::move(moves_);
+    result.pending = std::move(pending_);
     return result;
   }
 
@@ -119,7 +121,8 @@ public:
     const auto& target = ks.layout.pending.value().target;
     auto bytes
       = disks_
-          .partitions()[disks_.row_of(ks, ks.layout.pending->source).value()]
+          .partitions()[disks_.row_of({ks.instance, ks.layout.pending->source})
+                          .value()]
           .bytes;
     std::array<uint32_t, 6> least{};
     least.fill(UINT32_MAX);
@@ -218,7 +221,7 @@ private:
     row x{&ks, id, slot_of_partition(ks, id), placement_.members(ks, id)};
     if (x.members.voters.empty())
       return;
-    x.disk_row = disks_.row_of(ks, id).value();
+    x.disk_row = disks_.row_of({ks.instance, id}).value();
     const auto& split = ks.layout.pending;
     auto is_target = split && split->target.id == id;
     if (auto i = in_.partitions.find({ks.instance, id});
@@ -367,11 +370,15 @@ private:
   std::optional<uint16_t> slot_after_copy(const row& x, member_index added,
                                           member_index dropped) {
     const auto& voters = x.members.voters;
-    // The balancing of the disks would undo a move beyond this fill.
-    auto max_fill = std::max(is_busy(x) ? crowded_fill : comfortable_fill,
-                             std::min(disks_.fill(dropped), critical_fill));
+    // The balancing of the disks would undo any other move.
+    constexpr double minor_fill = 0.02;
+    auto fill = disks_.fill(added, bytes_of(x));
+    auto is_minor = fill - disks_.fill(added) <= minor_fill;
+    auto max_fill = is_busy(x) ? crowded_fill : comfortable_fill;
+    if (is_minor || is_busy(x))
+      max_fill = std::clamp(disks_.fill(dropped), max_fill, critical_fill);
     if (!has_all_voters(x) || !may_begin_copy(x, added)
-        || (bytes_of(x) != 0 && disks_.fill(added, bytes_of(x)) > max_fill)
+        || (bytes_of(x) != 0 && fill > max_fill)
         || !holds_slots(view_.at(added)) || has_member(voters, added)
         || view_.at(added).data_centre != view_.at(dropped).data_centre)
       return std::nullopt;
@@ -514,27 +521,43 @@ private:
           || (!has_unsettled_voters_ && move_one_leader(true, is_loaded));
   }
 
-  /// Begins the move that raises its receiver least. Later rounds find the
-  /// rest.
+  /// Begins the first move if it can. The others are left for later rounds, and
+  /// no other move takes their room.
   void begin_relief(const std::vector<replica_move>& moves,
-                    const std::vector<row*>& rows) {
-    const replica_move* first = nullptr;
-    auto least = max_passing_fill;
-    for (const auto& x : moves) {
-      auto bytes = bytes_of(*rows[x.row]);
-      if (disks_.has_room(x.to, bytes) && disks_.fill(x.to, bytes) <= least) {
-        first = &x;
-        least = disks_.fill(x.to, bytes);
-      }
+                    const std::vector<row*>& rows, bool is_resumed) {
+    const auto& first = moves.front();
+    auto& x = *rows[first.row];
+    auto begins = x.may_leave_full_disk && has_all_voters(x)
+                  && may_begin_copy(x, first.to);
+    if (begins) {
+      auto members = placement_.members_at(*x.ks, first.slot);
+      members.prefer(x.leader() != first.from ? x.leader() : first.to);
+      move(x, {members.voters.front(), first.slot}, move_reason::disk);
     }
-    if (first != nullptr && may_begin_copy(*rows[first->row], first->to)) {
-      auto& x = *rows[first->row];
-      auto members = placement_.members_at(*x.ks, first->slot);
-      members.prefer(x.leader() != first->from ? x.leader() : first->to);
-      move(x, {members.voters.front(), first->slot}, move_reason::disk);
+    for (const auto& step : moves) {
+      auto& y = *rows[step.row];
+      nodes_[step.to].is_reserved = true;
+      nodes_[step.from].is_reserved
+        = nodes_[step.from].is_reserved || moves.size() > 1 || is_resumed;
+      y.may_move = y.may_leave_full_disk = false;
+      if (begins ? &step != &first : is_resumed)
+        pending_.push_back({{y.ks->instance, y.id}, step.from, step.to});
     }
-    for (const auto& x : moves)
-      nodes_[x.to].is_reserved = true;
+  }
+
+  /// The rest of an earlier plan, or nothing if it no longer applies.
+  std::vector<replica_move> resumed_moves(const std::vector<row*>& rows) {
+    std::vector<replica_move> result;
+    for (const auto& step : in_.pending) {
+      auto i = disks_.row_of(step.partition);
+      auto move = i && rows[*i] != nullptr
+                    ? move_of_replica(disks_, *i, step.from, step.to)
+                    : std::nullopt;
+      if (!move)
+        return {};
+      result.push_back(*move);
+    }
+    return result;
   }
 
   void spread_data() {
@@ -549,14 +572,24 @@ private:
              && (x->leader() != from || !is_busy(*x)
                  || disks_.fill(from) > crowded_fill);
     };
-    for (auto m : disks_.fullest_first())
-      if (disks_.fill(m) > comfortable_fill && has_moves_left())
-        begin_relief(find_relief(disks_, m, permit), rows);
+    if (auto moves = resumed_moves(rows); !moves.empty())
+      begin_relief(moves, rows, true);
+    for (auto m : disks_.fullest_first()) {
+      if (disks_.fill(m) <= comfortable_fill || !has_moves_left())
+        return;
+      // One plan of several moves runs at a time, and its members are left to
+      // it.
+      auto moves = nodes_[m].is_reserved && !in_.members[m].is_full
+                     ? std::vector<replica_move>{}
+                     : find_relief(disks_, m, permit);
+      if (moves.size() == 1 || (!moves.empty() && pending_.empty()))
+        begin_relief(moves, rows, false);
+    }
   }
 
   /// Slots move only when no partition does, and while all members take part.
   bool needs_other_shares() const {
-    if (has_unsettled_voters_ || absent_)
+    if (has_unsettled_voters_ || absent_ || !pending_.empty())
       return false;
     auto shares = balanced_shares(disks_, in_.space);
     for (member_index m = 0; m < view_.members(); ++m)
@@ -592,6 +625,7 @@ private:
   /// By member index.
   std::vector<node> nodes_;
   std::vector<planned_move> moves_;
+  std::vector<pending_move> pending_;
   /// The first member with slots that is not present.
   std::optional<member_index> absent_;
   /// The moves that are not running yet.

@@ -42,12 +42,21 @@ struct member_capacity {
   bool is_fit = true;
 };
 
+/// A later step of a plan that relieves a disk in several moves.
+struct pending_move {
+  partition_ref partition;
+  member_index from = 0;
+  member_index to = 0;
+};
+
 struct balance_input {
   /// By member index.
   std::vector<member_capacity> members;
   /// Without the partitions that have no leader.
   std::map<partition_ref, partition_load> partitions;
   cluster_space space{};
+  /// Those of the last plan that was committed.
+  std::vector<pending_move> pending{};
 };
 
 enum class move_reason : uint8_t {
@@ -90,6 +99,8 @@ struct balance_plan {
   std::vector<planned_move> moves;
   /// What to propose.
   std::optional<move_partitions> change;
+  /// They follow `change`, in order.
+  std::vector<pending_move> pending;
   /// Propose `adjust_ring_shares` instead.
   bool adjusts_shares = false;
   /// Why no move can begin, or nothing.

@@ -27,6 +27,9 @@ void cost_history::update(const cluster_view& view, balance_input& in,
     if (holds_slots(m))
       members.push_back(m.id);
   auto ends_rests = std::exchange(members_, members) != members;
+  if (ends_rests || now_ms > pending_until_ms_)
+    pending_.clear();
+  in.pending = pending_;
   auto known = std::exchange(entries_, {});
   for (const auto& ks : view.keyspaces()) {
     if (ks.instance == 0)
@@ -47,6 +50,9 @@ void cost_history::update(const cluster_view& view, balance_input& in,
 
 void cost_history::note_moves(const cluster_view& view,
                               const balance_plan& plan, uint64_t now_ms) {
+  if (plan.pending.size() != pending_.size())
+    pending_until_ms_ = now_ms + 3 * rest_ms;
+  pending_ = plan.pending;
   // A move for the numbers of leaders must not delay one for load. After a
   // cancelled move, the partition still needs another place.
   for (const auto& x : plan.moves)

@@ -15,8 +15,8 @@ public:
   static constexpr uint64_t smoothing_ms = 15'000;
   static constexpr uint64_t rest_ms = 600'000;
 
-  /// Replaces the reported costs by their averages, and sets `is_measured` and
-  /// `is_resting`.
+  /// Replaces the reported costs by their averages, and sets `is_measured`,
+  /// `is_resting` and the pending moves.
   void update(const cluster_view& view, balance_input& in, uint64_t now_ms);
   /// Call it once the plan's change is committed.
   void note_moves(const cluster_view& view, const balance_plan& plan,
@@ -38,6 +38,9 @@ private:
   std::map<partition_ref, entry> entries_;
   /// Of the last update. Other members end all rests.
   std::vector<uuid> members_;
+  std::vector<pending_move> pending_;
+  /// They are given up if none of them can begin until then.
+  uint64_t pending_until_ms_ = 0;
 };
 
 } // namespace covey::core

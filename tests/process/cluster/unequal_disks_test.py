@@ -105,7 +105,7 @@ class UnequalDisksTest(ProcessTest):
         self.fill(40)
 
         def advice():
-            return cluster.ask("autoscale", "plan", "--disk-percent=5")["why"]
+            return cluster.ask("autoscale", "plan", "--disk=5")["why"]
 
         remedy = "covey keyspace alter default --splits auto"
         wait_until(lambda: remedy in advice(), WAIT_SECONDS, "the advice")

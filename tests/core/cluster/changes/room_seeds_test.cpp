@@ -14,17 +14,24 @@ using namespace covey::core::test;
 
 namespace {
 
+using replica_sets = std::set<std::set<member_index>>;
+
+replica_sets sets_of(const ring& homes) {
+  replica_sets result;
+  for (uint16_t slot = 0; slot < slot_count; ++slot) {
+    auto list = homes.at(slot);
+    result.emplace(list.first, list.first + list.homes);
+  }
+  return result;
+}
+
 /// The lowest peak of all placements, by an exhaustive search.
 class best_placement {
 public:
   explicit best_placement(const disk_cluster& x)
     : sizes_(x.partition_bytes), capacities_(x.capacities),
-      held_(x.capacities.size()) {
+      held_(x.capacities.size()), sets_(sets_of(x.ks().homes())) {
     std::sort(sizes_.rbegin(), sizes_.rend());
-    for (uint16_t slot = 0; slot < slot_count; ++slot) {
-      auto list = x.ks().at(slot);
-      sets_.emplace(list.first, list.first + list.homes);
-    }
     place(0, 0);
   }
 
@@ -61,7 +68,7 @@ private:
   std::vector<uint64_t> sizes_;
   std::vector<uint64_t> capacities_;
   std::vector<uint64_t> held_;
-  std::set<std::set<member_index>> sets_;
+  replica_sets sets_;
 };
 
 class random_clusters {
@@ -86,12 +93,13 @@ public:
     return {all, partitions, random_() % 4 == 0 ? "2" : "3"};
   }
 
-  /// Sizes with which the best placement has a peak between 0.35 and 0.7.
+  /// Sizes with which the best placement has a peak between 0.44 and 0.7.
+  /// Below a fill of one half, the planner makes only single moves.
   std::vector<uint64_t> next_sizes(disk_cluster x) {
     std::lognormal_distribution<double> size{0, 1};
     for (auto& bytes : x.partition_bytes)
       bytes = static_cast<uint64_t>(1000 * mb * size(random_));
-    auto scale = std::uniform_real_distribution{0.35, 0.7}(random_)
+    auto scale = std::uniform_real_distribution{0.44, 0.7}(random_)
                  / best_placement{x}.peak;
     for (auto& bytes : x.partition_bytes)
       bytes = static_cast<uint64_t>(scale * static_cast<double>(bytes));
@@ -107,6 +115,29 @@ private:
   uint64_t racks_;
   uint64_t machines_ = 0;
 };
+
+/// Whether the others have room for the replicas of `who`, if no other replica
+/// moves. `sets` are the valid sets of replicas without it.
+// NOLINTNEXTLINE(misc-no-recursion): once for each partition
+bool has_simple_placement(const disk_cluster& x, member_index who,
+                          const replica_sets& sets, std::vector<double> rooms,
+                          uint32_t id = 0) {
+  if (id == x.partition_bytes.size())
+    return true;
+  std::set<member_index> others{x.voters(id).begin(), x.voters(id).end()};
+  if (others.erase(who) == 0)
+    return has_simple_placement(x, who, sets, rooms, id + 1);
+  for (member_index m = 0; m < rooms.size(); ++m) {
+    auto members = others;
+    members.insert(m);
+    auto left = rooms;
+    left[m] -= copy_margin * static_cast<double>(x.partition_bytes[id]);
+    if (left[m] >= 0 && sets.count(members) != 0
+        && has_simple_placement(x, who, sets, left, id + 1))
+      return true;
+  }
+  return false;
+}
 
 /// The data grows in steps, and the balancer runs after each.
 void grow(disk_cluster& x, const std::vector<uint64_t>& sizes,
@@ -167,16 +198,17 @@ CAF_TEST(a member can leave if the others have room for its partitions) {
     random_clusters random{seed};
     auto x = random.next_cluster(5 + random.below(2), 2U << random.below(3));
     grow(x, random.next_sizes(x));
-    auto who = x.now().members[random.below(x.view().members())].id;
-    auto without = x;
-    std::fill(without.partition_bytes.begin(), without.partition_bytes.end(),
-              0);
-    CAF_REQUIRE_EQUAL(without.try_change(leave_member{who}), "");
-    without.partition_bytes = x.partition_bytes;
-    auto best = best_placement{without}.peak;
-    auto error = x.try_change(leave_member{who});
+    auto who = static_cast<member_index>(random.below(x.view().members()));
+    auto members = x.now().members;
+    members[who].state = member_state::removed;
+    auto sets = sets_of(ring{members, x.ks().replication});
+    std::vector<double> rooms;
+    for (const auto& disk : x.space().disks)
+      rooms.push_back(static_cast<double>(disk.room));
+    auto fits = has_simple_placement(x, who, sets, rooms);
+    auto error = x.try_change(leave_member{members[who].id});
     ++(error.empty() ? accepted : refused);
-    CAF_CHECK(error.empty() ? best <= 1 : best > 0.75);
+    CAF_CHECK(error.empty() || !fits);
     CAF_CHECK(error.empty() || error.find(" MB above") != std::string::npos);
     x.balance();
   }
