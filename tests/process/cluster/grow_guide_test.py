@@ -153,7 +153,9 @@ class GrowGuideTest(ProcessTest):
                 self.execute(line)
             cluster.wait_for_members(expected[0])
             if number == 2:
-                self.tls = ssl.create_default_context(cafile=cluster.home / "certs/ca.crt")
+                certs = cluster.home / "certs"
+                self.tls = ssl.create_default_context(cafile=certs / "ca.crt")
+                self.tls.load_cert_chain(certs / "admin.crt", certs / "admin.key")
                 self.check_copies(1, 0)
                 self.store_data()
                 self.start_writers()
