@@ -89,6 +89,7 @@ struct wiring_options {
   std::vector<std::shared_ptr<const basic_port_config>> ports;
 };
 
+struct limits_section;
 struct node_config;
 
 /// As the configuration wants it, with another seed each time. The engine, the

@@ -180,9 +180,9 @@ CAF_TEST(moves and changes have names) {
   CAF_CHECK_EQUAL(status.changes(0).member(), "n2");
   CAF_CHECK_EQUAL(status.changes(0).other(), "");
   CAF_CHECK_EQUAL(status.changes(0).weight(), 3u);
-  core::move_counts counts{{{std::nullopt, 0}, 5},
-                           {{core::member_index{2}, 1}, 7}};
-  auto moves = to_wire(counts, now, 10);
+  core::move_sizes sizes{{{std::nullopt, 0}, {5, 0, 50}},
+                         {{core::member_index{2}, 1}, {7, 0, 70}}};
+  auto moves = to_wire(sizes, now);
   CAF_REQUIRE_EQUAL(moves.size(), 2);
   CAF_CHECK_EQUAL(moves[0].from(), "");
   CAF_CHECK_EQUAL(moves[0].to(), "n1");

@@ -39,6 +39,7 @@ public:
     epoch first;
     first.id = {1, 1};
     first.cluster = "c";
+    first.version = newest_epoch_format;
     for (size_t i = 0; i < n; ++i)
       first.members.push_back(node(i));
     first.keyspaces.push_back(make_keyspace("default", 3));
@@ -50,6 +51,7 @@ public:
   static member node(size_t i) {
     auto result = make_member("n" + std::to_string(100 + i));
     result.rack = "r" + std::to_string(i % 3);
+    result.is_autoscaled = i >= 3;
     result.port = static_cast<uint16_t>(1000 + i);
     return result;
   }
@@ -106,7 +108,8 @@ public:
     auto is_up = [this](member_index m) {
       return !dead[m];
     };
-    if (auto batch = joins_.due(is_up, t * 1000)) {
+    if (auto batch = joins_.due(is_up, t * 1000);
+        batch && now->changes.empty()) {
       decide(*batch);
       batches.push_back(batch->ids.size());
     }

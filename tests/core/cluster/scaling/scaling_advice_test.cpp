@@ -33,6 +33,7 @@ epoch cluster_of(size_t n) {
     m.host = "host";
     m.port = static_cast<uint16_t>(i + 1);
     m.rack = "r" + std::to_string(i % 3);
+    m.is_autoscaled = true;
     result.members.push_back(m);
   }
   keyspace ks;
