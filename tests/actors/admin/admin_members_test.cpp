@@ -137,9 +137,10 @@ CAF_TEST(who was removed does not join again) {
 }
 
 CAF_TEST(a dry run tells what would move and gives nobody an epoch) {
-  flusher.figures.values = {{"table_bytes", uint64_t{1} << 39},
-                            {"cache_bytes", 12345},
-                            {"cache_dirty_bytes", uint64_t{1} << 39}};
+  node->counts_data = true;
+  for (const auto& ks : view->keyspaces())
+    if (ks.name != "lww")
+      node->cluster.meters.of(ks.id).total.lock()->data.bytes = 100 * 16384;
   decide(core::add_member{fresh()});
   auto in = join();
   in.set_dry_run(true);
@@ -149,14 +150,9 @@ CAF_TEST(a dry run tells what would move and gives nobody an epoch) {
   CAF_CHECK_EQUAL(out.epoch(), "");
   CAF_REQUIRE_EQUAL(out.moves_size(), 3);
   uint64_t slots = 0;
-  uint64_t held = 0;
-  for (const auto& ks : view->keyspaces())
-    // Of one group with `default`.
-    if (ks.name != "lww")
-      held += ks.homes().slots_of(0);
   for (const auto& move : out.moves()) {
     CAF_CHECK_EQUAL(move.to(), "n4");
-    CAF_CHECK_EQUAL(move.bytes(), move.slots() * ((uint64_t{1} << 40) / held));
+    CAF_CHECK_EQUAL(move.bytes(), move.slots() * 100U);
     slots += move.slots();
   }
   CAF_CHECK(slots > 16384u);

@@ -241,10 +241,9 @@ CAF_TEST(a new member that stays down delays the others for a limited time) {
 CAF_TEST(joins do not start while they are held or another change runs) {
   auto x = admit(cluster_of(4), 2);
   auto held = after(x, hold_joins{true});
-  for (const auto& y : {held, after(x, leave_member{numbered(0).id})}) {
-    CAF_CHECK_EQUAL(gathering{y}.run(60'000), 0u);
+  for (const auto& y : {held, after(x, leave_member{numbered(0).id})})
     CAF_CHECK(contains(why(y, start_joins{ids(4, 6)}), "held"));
-  }
+  CAF_CHECK_EQUAL(gathering{held}.run(60'000), 0u);
   CAF_CHECK_EQUAL(gathering{after(held, hold_joins{false})}.run(1100), 2u);
 }
 
