@@ -24,7 +24,7 @@ DATABASES = 16
 # The room on each machine, if it is not 600 MB. Database 0 is too large for n4.
 ROOM_MB = {4: 70, 6: 2400}
 # After each step: the members, and the replicas in dc1 and dc2.
-EXPECTED = [(1, 1, 0), (1, 1, 0), (3, 3, 0), (6, 3, 0), (12, 3, 0), (12, 3, 2), (6, 3, 0), (3, 3, 0)]
+EXPECTED = (1, 1, 0), (1, 1, 0), (3, 3, 0), (6, 3, 0), (12, 3, 0), (12, 3, 2), (6, 3, 0), (3, 3, 0)
 
 
 def steps_of_guide():
@@ -36,8 +36,8 @@ def steps_of_guide():
 class Writer(threading.Thread):
     """Repeats `write(number)` until it fails."""
 
-    def __init__(self, name, write):
-        super().__init__(name=name, daemon=True)
+    def __init__(self, write):
+        super().__init__(name=write.__name__, daemon=True)
         self.write = write
         self.count = 0
         self.failure = None
@@ -105,7 +105,7 @@ class GrowGuideTest(ProcessTest):
             self.done(self.cluster.covey("--keyspace=carts", "set", f"cart{i}", i))
 
         writes = write_redis, write_memcached, write_dynamodb, write_native
-        self.writers = [self.enterContext(contextlib.closing(Writer(x.__name__, x))) for x in writes]
+        self.writers = [self.enterContext(contextlib.closing(Writer(x))) for x in writes]
         self.tables = self.enterContext(contextlib.closing(dynamodb.Connection(8000, self.tls)))
 
     def check_copies(self, near, far):

@@ -84,7 +84,8 @@ class GrowthTest(PresetCase):
 
         database = wait_until(led_database, WAIT_SECONDS, "the new node leads a database")
         client, subscriber = self.connect_redis(), self.connect_redis()
-        client.run_pipeline([["SELECT", database], ["CONFIG", "SET", "notify-keyspace-events", "Ex"]])
+        client.run(["SELECT", database])
+        client.run(["CONFIG", "SET", "notify-keyspace-events", "Ex"])
         subscriber.run(["SUBSCRIBE", f"__keyevent@{database}__:expired"])
         self.assertEqual(client.run(["SET", "report", b"x" * 2_000_000, "PX", 1]), "+OK")
         self.assertEqual(subscriber.read()[2], b"report")
