@@ -189,7 +189,7 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
       return core::remove_member{id};
     case verb::REPLACE:
       return core::replace_member{
-        id, from_wire(in.who()), {}, in.epoch_format()};
+        id, from_wire(in.who()), {}, in.epoch_format(), in.who().disk_room()};
     case verb::WEIGHT:
       if (is_weight(in.weight()))
         return core::set_weight{id, in.weight()};
@@ -201,7 +201,7 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
           && now.members[*now.find_member(id)].state
                == core::member_state::joining)
         return core::replace_member{
-          id, from_wire(in.who()), {}, in.epoch_format()};
+          id, from_wire(in.who()), {}, in.epoch_format(), in.who().disk_room()};
       return core::cancel_change{changed_with(now, id)};
     case verb::LEAVE_SEVERAL:
       return change_all(core::change_members::verb::leave, *named, now);

@@ -137,6 +137,7 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
   }
   wire::MemberRequest request;
   describe_node(me, *request.mutable_who());
+  request.mutable_who()->set_disk_room(seeker.disk_room);
   request.set_verb(wire::MemberRequest::JOIN);
   request.set_epoch_format(core::newest_epoch_format);
   request.set_member(earlier != nullptr ? earlier->id() : seeker.replaces);

@@ -24,6 +24,8 @@ struct place_seeker {
   core::uuid earlier{};
   /// A member of its name is an earlier life of it, at whatever address.
   bool owns_name = false;
+  /// As in the request.
+  uint64_t disk_room = 0;
 };
 
 struct place_answer {

@@ -107,6 +107,17 @@ void warn_of_settings(const node_config& config, const core::epoch& epoch) {
           "that they join it"
         : "this node has data, so the other listed nodes will join its "
           "cluster; they must have empty data directories");
+  auto is_listed = [&config](const core::member& m) {
+    return std::any_of(config.join.begin(), config.join.end(), [&m](auto& x) {
+      return x.host == m.host && x.port == m.port;
+    });
+  };
+  if (config.is_missing_from_join
+      && std::none_of(epoch.members.begin(), epoch.members.end(), is_listed))
+    lines.emplace_back(
+      "--join lists no member of the cluster to which the data "
+      "directory belongs, so the node stays in that cluster; to "
+      "join another, start it with an empty directory");
   auto ports = configured_ports(config);
   for (auto& x : core::port_problems(epoch, ports))
     lines.push_back(std::move(x.text));
@@ -264,9 +275,11 @@ void node::impl::attach_live_settings(wiring_options& options) {
   context->hooks.on_settings = [settings](const core::cluster_settings& x) {
     settings->adopt(x);
   };
-  context->hooks.unstored_limits = [settings] {
-    auto due = settings->unstored_limits();
-    return std::pair{std::move(due.implied), std::move(due.written)};
+  context->hooks.raised_limits = [settings] {
+    return settings->raised_limits();
+  };
+  context->hooks.lowered_limits = [settings] {
+    return settings->lowered_limits();
   };
   options.admin.check_settings = [settings](const core::cluster_settings& x) {
     return settings->check(x);

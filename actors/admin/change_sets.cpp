@@ -1,6 +1,8 @@
 #include "covey/actors/admin/change_sets.hpp"
 
 #include "covey/actors/admin/user_changes.hpp"
+#include "covey/actors/node/member_features.hpp"
+#include "covey/core/cluster/ring/cluster_limits.hpp"
 
 namespace covey {
 
@@ -38,6 +40,12 @@ change_plan plan_settings(const wire::UserRequest& in,
     if (!value.empty() || cluster.view.epoch().settings.count(name) == 0)
       added.emplace(name, value);
   auto error = check ? check(added) : "this node has no settings";
+  for (const auto& [name, value] : added)
+    if (core::is_cluster_limit(name) && !core::is_limit_of_leaders_only(name)
+        && !allowed_features(cluster.node).has(core::feature::cluster_limits))
+      error = name
+              + " can be stored only after 'covey upgrade finish'; until then, "
+                "set it in each node's configuration";
   if (!error.empty())
     return epoch_failure(errc::change_refused, error);
   return core::epoch_change{std::move(change)};

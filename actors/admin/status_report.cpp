@@ -43,6 +43,7 @@ void report_health(const cluster_snapshot& cluster, core::member_index m,
   row.set_p99_us(load.p99_us);
   row.set_disk_used(load.disk_used);
   row.set_disk_free(load.disk_free);
+  row.set_disk_capacity(load.disk_capacity);
   if (m >= cluster.liveness.members.size())
     return;
   const auto& health = cluster.liveness.members[m];

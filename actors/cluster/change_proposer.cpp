@@ -59,13 +59,13 @@ std::optional<core::epoch_change> change_proposer::step_by_room() {
 }
 
 std::optional<core::epoch_change> change_proposer::unstored_limits() const {
-  const auto& hook = cx_.node->hooks.unstored_limits;
+  const auto& hook = cx_.node->hooks.raised_limits;
   if (!hook || !allowed_features(*cx_.node).has(core::feature::cluster_limits))
     return std::nullopt;
-  auto [implied, written] = hook();
-  if (implied.empty() && written.empty())
+  auto due = hook();
+  if (due.implied.empty() && due.written.empty())
     return std::nullopt;
-  return core::store_limits{std::move(implied), std::move(written)};
+  return due;
 }
 
 std::optional<core::epoch_change> change_proposer::due_step() {

@@ -68,7 +68,8 @@ std::vector<core::node_load> node_loads_of(const node_context& node,
     x.requests_per_s = told.requests_per_s;
     x.p99_us = told.p99_us;
     x.disk_used = told.disk_used;
-    x.disk_free = told.disk_free;
+    x.disk_free = core::usable_free_bytes(told.disk_used, told.disk_free,
+                                          told.disk_capacity);
     x.may_scale = told.may_scale;
   }
   return result;

@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/audit_entry.hpp"
 #include "covey/core/base/uuid.hpp"
+#include "covey/core/cluster/changes/limit_change.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -34,11 +35,10 @@ struct node_hooks {
   std::function<void()> on_removed;
   /// Called with the settings of each epoch, before the actors get its view.
   std::function<void(const std::map<std::string, std::string>&)> on_settings;
-  /// Returns the limits of this node's configuration that the cluster has yet
-  /// to store: those that are implied, and those that are written.
-  std::function<std::pair<std::map<std::string, std::string>,
-                          std::map<std::string, std::string>>()>
-    unstored_limits;
+  /// Return the limits of this node's configuration that the cluster has yet to
+  /// store: those above their defaults, and those below.
+  std::function<core::store_limits()> raised_limits;
+  std::function<core::lowered_limits()> lowered_limits;
   /// Set if there is an audit log.
   std::function<void(const audit_entry&)> on_audit;
 };

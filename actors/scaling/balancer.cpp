@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/clock_ms.hpp"
 #include "covey/actors/node/cluster_load.hpp"
+#include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/changes/ring_shares.hpp"
 #include "covey/messages/status/balance_status.hpp"
 
@@ -60,24 +61,58 @@ void balancer_state::begin_round(const view_ptr& view) {
   });
   auto planner = planning_member(*view);
   // The autoscaler needs to know whether data is short of copies.
-  if (planner != node_->self
-      || !(has_partitions || view->epoch().scales.who
-           || core::may_need_other_shares(view->epoch(),
-                                          cluster_space_of(*node_, *view)))) {
+  auto plans = planner == node_->self
+               && (has_partitions || view->epoch().scales.who
+                   || core::may_need_other_shares(
+                     view->epoch(), cluster_space_of(*node_, *view)));
+  if (!plans) {
     history_ = {};
-    return publish({}, view->at(planner).name);
+    publish({}, view->at(planner).name);
   }
+  if (!plans && lowered_limits().values.empty())
+    return;
   is_waiting_for_reply_ = true;
   self_->request(surveyor_, balance_request_timeout, survey_atom::value)
     .then(
-      [this, view](const survey_ptr& survey) {
+      [this, view, plans](const survey_ptr& survey) {
         is_waiting_for_reply_ = false;
         if (survey)
+          store_limits(*view, *survey);
+        if (survey && plans)
           plan(view, *survey);
       },
       [this](const caf::error&) {
         is_waiting_for_reply_ = false;
       });
+}
+
+core::lowered_limits balancer_state::lowered_limits() const {
+  const auto& hook = node_->hooks.lowered_limits;
+  return hook && allowed_features(*node_).has(core::feature::cluster_limits)
+           ? hook()
+           : core::lowered_limits{};
+}
+
+void balancer_state::store_limits(const core::cluster_view& view,
+                                  const cluster_survey& survey) {
+  auto own = lowered_limits();
+  if (own.values.empty())
+    return;
+  std::vector<core::cluster_settings> reports;
+  for (const auto& m : view.epoch().members) {
+    if (!core::holds_slots(m))
+      continue;
+    auto report = survey.reports.find(core::to_string(m.id));
+    if (report == survey.reports.end())
+      return;
+    const auto& values = report->second.status().cluster_settings();
+    reports.emplace_back(values.begin(), values.end());
+  }
+  epoch_proposal proposal;
+  proposal.change = core::highest_limits(own, reports);
+  // The next round tries again if the cluster still lacks them.
+  self_->request(keeper_, balance_request_timeout, std::move(proposal))
+    .then([](const epoch_outcome&) {}, [](const caf::error&) {});
 }
 
 void balancer_state::plan(const view_ptr& view, const cluster_survey& survey) {

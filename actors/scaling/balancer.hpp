@@ -31,6 +31,10 @@ private:
   core::member_index planning_member(const core::cluster_view& view) const;
   void tick();
   void begin_round(const view_ptr& view);
+  /// Empty unless this node has limits that depend on the other members'.
+  core::lowered_limits lowered_limits() const;
+  void store_limits(const core::cluster_view& view,
+                    const cluster_survey& survey);
   void plan(const view_ptr& view, const cluster_survey& survey);
   void propose(const view_ptr& view, const core::balance_plan& plan);
   void publish(wire::BalanceStatus status, const std::string& planner) const;

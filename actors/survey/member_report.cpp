@@ -38,6 +38,9 @@ wire::MemberReport member_report(const node_context& node,
   for (const auto& x : status.statistics())
     if (is_reported(x))
       *own.add_statistics() = x;
+  if (node.hooks.lowered_limits)
+    for (const auto& [name, value] : node.hooks.lowered_limits().values)
+      (*own.mutable_cluster_settings())[name] = value;
   *own.mutable_hot_keys() = status.hot_keys();
   for (const auto& path : status.erasure().set_aside())
     own.mutable_erasure()->add_set_aside(path);

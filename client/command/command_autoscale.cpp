@@ -37,8 +37,9 @@ member_list serving_members(const wire::StatusReply& s) {
 double disk_share_of(const wire::MemberStatus& m) {
   core::node_load load;
   load.disk_used = m.disk_used();
-  load.disk_free = m.disk_free();
-  return core::disk_share(load);
+  load.disk_free
+    = core::usable_free_bytes(m.disk_used(), m.disk_free(), m.disk_capacity());
+  return m.disk_full() ? 1 : core::disk_share(load);
 }
 
 /// " in data centre dc1, rack r2".

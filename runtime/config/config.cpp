@@ -365,8 +365,11 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   }
   const auto& certs = line.certs.empty() ? variables.certs : line.certs;
   auto join = split_at_commas(line.join.empty() ? variables.join : line.join);
-  if (readable && (!certs.empty() || !join.empty()))
-    readable = input.read_implied(machine_settings(input.draft, certs, join));
+  if (readable && (!certs.empty() || !join.empty())) {
+    auto implied = machine_settings(input.draft, certs, join);
+    input.draft.config.is_missing_from_join = implied.is_missing_from_join;
+    readable = input.read_implied(implied);
+  }
   if (readable)
     input.finish(file);
   if (!input.errors.empty())

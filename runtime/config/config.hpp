@@ -108,6 +108,8 @@ struct node_config {
   /// By name: "file", "environment", "flag", or "implied" by a preset, --certs
   /// or --join. The other settings are omitted.
   std::map<std::string, std::string> setting_sources;
+  /// --join is given, and lists only other nodes.
+  bool is_missing_from_join = false;
   /// This node in `epoch.members`.
   core::member_index self = 0;
   /// Hash of the epoch that the cluster began with, if `epoch` is another.

@@ -86,6 +86,11 @@ public:
       return {{}, out_.error};
     if (!join.empty())
       add_cluster_settings(*self);
+    auto is_self = [&self](const listed_node& x) {
+      return x.name == self->name || x.address() == self->address();
+    };
+    out_.is_missing_from_join
+      = !join.empty() && std::none_of(joined_.begin(), joined_.end(), is_self);
     add_own_settings(*self);
     return out_;
   }

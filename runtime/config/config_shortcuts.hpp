@@ -15,6 +15,8 @@ struct implied_settings {
   /// If it is set, the values do not count.
   std::string error;
   text_list warnings{};
+  /// As in `node_config`.
+  bool is_missing_from_join = false;
 };
 
 /// Several presets give each protocol its own keyspaces, and open the console.

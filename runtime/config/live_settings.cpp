@@ -79,27 +79,46 @@ live_settings::live_settings(node_config own, listener on_change)
   : own_(std::move(own)),
     on_change_(std::move(on_change)), current_{own_, {}, {}} {
   const config_draft defaults;
-  for (const auto& x : schema())
-    if (auto name = setting_name(x);
-        core::is_cluster_limit(name)
-        && plain_value(x, current_) != plain_value(x, defaults))
-      (own_.written_settings.count(name) != 0 ? own_limits_.written
-                                              : own_limits_.implied)[name]
-        = plain_value(x, current_);
+  for (const auto& x : schema()) {
+    auto name = setting_name(x);
+    if (!core::is_cluster_limit(name))
+      continue;
+    auto value = plain_value(x, current_);
+    auto usual = plain_value(x, defaults);
+    if (core::to_integer(value) < core::to_integer(usual)) {
+      lowered_.values[name] = value;
+      lowered_.defaults[name] = usual;
+    }
+    // A lowered value can still be above the cluster's.
+    if (own_.written_settings.count(name) != 0)
+      raised_.written[name] = value;
+    if (core::to_integer(value) > core::to_integer(usual))
+      raised_.implied[name] = value;
+  }
 }
 
-core::store_limits live_settings::unstored_limits() const {
+core::store_limits live_settings::raised_limits() const {
   std::lock_guard<std::mutex> guard{mutex_};
-  return core::limits_to_store(own_limits_, adopted_);
+  auto result = core::limits_to_store(raised_, adopted_);
+  for (const auto& x : raised_.written)
+    if (adopted_.count(x.first) == 0 && raised_.implied.count(x.first) == 0)
+      result.written.erase(x.first);
+  return result;
+}
+
+core::lowered_limits live_settings::lowered_limits() const {
+  std::lock_guard<std::mutex> guard{mutex_};
+  auto result = lowered_;
+  for (const auto& x : adopted_)
+    result.values.erase(x.first);
+  return result;
 }
 
 std::string live_settings::take_own(config_draft& draft,
                                     const std::string& name,
                                     const std::string& value) const {
-  // No port applies these two, so the node has only the cluster's value.
-  auto is_for_leaders
-    = name == "limits.siblings" || name == "limits.operation-cpu-ms";
-  if (own_.written_settings.count(name) != 0 && !is_for_leaders)
+  if (own_.written_settings.count(name) != 0
+      && !core::is_limit_of_leaders_only(name))
     return "this node's own configuration sets it";
   if (name == "limits.client-answer-mb")
     return "its ports take it only from its own configuration";
@@ -132,8 +151,8 @@ void live_settings::adopt(const core::cluster_settings& values) {
     if (!error.empty() && !is_shared)
       spdlog::warn("node: ignoring the cluster's setting {} = {}: {}", name,
                    value, error);
-    auto own = own_limits_.written.find(name);
-    if (own == own_limits_.written.end()
+    auto own = raised_.written.find(name);
+    if (own == raised_.written.end()
         || core::to_integer(value) < core::to_integer(own->second))
       continue;
     if (own->second != value)
@@ -142,7 +161,7 @@ void live_settings::adopt(const core::cluster_settings& values) {
         "not this node's {}; to lower it, run 'covey settings set "
         "{}={}'",
         name, value, own->second, name, own->second);
-    own_limits_.implied.insert(own_limits_.written.extract(own));
+    raised_.written.erase(own);
   }
   for (const auto& x : schema())
     if (x.is_live && plain_value(x, next) != plain_value(x, current_))

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/limit_change.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/runtime/config/config_schema.hpp"
 
@@ -27,9 +27,11 @@ public:
   std::string check(const core::cluster_settings& values) const;
   /// Logs the changes, and skips unusable values with a warning.
   void adopt(const core::cluster_settings& values);
-  /// The node's own limits that the cluster lacks. A written limit also raises
-  /// the cluster's, but only once, so that an operator can lower it again.
-  core::store_limits unstored_limits() const;
+  /// The node's limits above their defaults that the cluster lacks. A written
+  /// limit also raises the cluster's, but only once, so that an operator can
+  /// lower it again.
+  core::store_limits raised_limits() const;
+  core::lowered_limits lowered_limits() const;
   /// Adds each setting with its value and source, except those of keyspaces.
   void list(wire::StatusReply& out) const;
 
@@ -43,8 +45,8 @@ private:
   mutable std::mutex mutex_;
   core::cluster_settings adopted_;
   config_draft current_;
-  /// Those that differ from the defaults.
-  core::store_limits own_limits_;
+  core::store_limits raised_;
+  core::lowered_limits lowered_;
 };
 
 } // namespace covey::runtime

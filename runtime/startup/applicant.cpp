@@ -1,6 +1,7 @@
 #include "covey/runtime/startup/applicant.hpp"
 
 #include "covey/runtime/config/config_cluster.hpp"
+#include "covey/storage/file_system.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -73,6 +74,9 @@ applicant::applicant(const node_config& config,
   seeker_.owns_name = config.founders.has_value();
   seeker_.cluster = config.epoch.cluster;
   seeker_.replaces = config.cluster.replaces;
+  if (auto free = storage::free_bytes(me.data_directory))
+    seeker_.disk_room
+      = 1 + *free - std::min(*free, config.storage.min_free_mb << 20);
   // It may be elsewhere since.
   if (mark.epoch)
     if (auto before = mark.epoch->find_member(me.name))

@@ -113,8 +113,9 @@ bool is_replaced(const core::epoch& epoch, const core::member& me) {
 bool fits_join_list(const core::epoch& stored, const node_config& config,
                     storage::failure& error) {
   // The other founders in the list will join this node.
-  auto is_founder
-    = config.founders && config.founders->find_member(config.node.name);
+  auto is_founder = config.founders
+                    && config.founders->find_member(config.node.name)
+                    && !config.is_missing_from_join;
   if (config.join.empty() || stored.members.size() > 1 || is_founder)
     return true;
   error

@@ -27,6 +27,42 @@ bool is_space_plentiful(const epoch& x, const cluster_space& space) {
   return true;
 }
 
+/// The old and the new members.
+std::map<member_index, member_index> replacements_in(const epoch& x) {
+  std::map<member_index, member_index> result;
+  for (const auto& c : x.changes)
+    if (c.kind == change_kind::replace)
+      result[x.find_member(c.other).value()] = x.find_member(c.member).value();
+  return result;
+}
+
+/// A replacement starts before it has gossiped, so its request tells its room.
+/// Without that, its disk is assumed to be as large as any, and `room_watch`
+/// has the change planned again if it is not.
+cluster_space with_joining_disks(const epoch& x, const epoch_change& request,
+                                 cluster_space space) {
+  if (space.disks.empty())
+    return space;
+  uint64_t largest = 0;
+  for (const auto& disk : space.disks)
+    largest = std::max(largest, disk.capacity);
+  space.disks.resize(x.members.size());
+  const auto* replacement = std::get_if<replace_member>(&request);
+  for (member_index m = 0; m < x.members.size(); ++m) {
+    auto& disk = space.disks[m];
+    if (x.members[m].state != member_state::joining)
+      continue;
+    if (replacement != nullptr && replacement->who.id == x.members[m].id) {
+      auto room
+        = replacement->disk_room != 0 ? replacement->disk_room : largest;
+      disk = {room, room};
+    }
+    // What it has copied in an earlier attempt is either kept or deleted.
+    disk.room = std::min(disk.capacity, disk.room + disk.used);
+  }
+  return space;
+}
+
 /// An epoch with an active change, and the best places for its partitions.
 class change_trial {
 public:
@@ -55,7 +91,7 @@ public:
   /// The member that lacks the most room.
   std::optional<member_index> overdrawn() const {
     auto deficit = [this](member_index m) {
-      return copy_margin * model_.disks()[m].incoming - model_.disks()[m].room;
+      return room_for_copy(model_.disks()[m].incoming) - model_.disks()[m].room;
     };
     std::optional<member_index> result;
     for (member_index m = 0; m < view_.members(); ++m)
@@ -82,10 +118,15 @@ public:
   }
 
 private:
+  /// A replacement takes the replicas of its predecessor.
   void keep_present_replicas() {
+    auto replacements = replacements_in(view_.epoch());
     for (size_t row = 0; row < model_.partitions().size(); ++row) {
       const auto& x = model_.partitions()[row];
       member_set_key present{x.present};
+      for (const auto& [old, successor] : replacements)
+        if (x.is_present_on(old))
+          present = present.replacing(old, successor);
       if (x.may_move && x.bytes != 0
           && present.value() != member_set_key{x.holders}.value())
         if (auto slot = model_.slot_for(row, present))
@@ -103,11 +144,9 @@ using trial_ptr = std::unique_ptr<change_trial>;
 std::vector<bool> adjustable_members(const epoch& x,
                                      const cluster_space& space) {
   std::vector<bool> result(x.members.size());
-  auto kind = x.changes.front().kind;
-  if (!has_feature(x.version, feature::ring_shares)
-      || kind == change_kind::replication)
+  if (!has_feature(x.version, feature::ring_shares))
     return result;
-  auto adds = kind == change_kind::join || kind == change_kind::replace;
+  auto adds = x.changes.front().kind == change_kind::join;
   auto after = members_after_change(x);
   for (member_index m = 0; m < result.size(); ++m)
     result[m] = holds_slots(after[m]) && space.disk_of(m).capacity != 0
@@ -178,13 +217,15 @@ trial_ptr best_trial(const epoch& x, const cluster_space& space) {
 changed_epoch refusal_for_room(const disk_model& model, member_index m) {
   const auto& disk = model.disks()[m];
   const auto& who = model.view().at(m);
-  auto remedy
-    = who.state == member_state::joining
-        ? "give it a larger disk, or run 'covey cancel " + who.name + "'"
-        : "free space there, grow its disk, or add a node first";
+  std::string remedy = "free space there, grow its disk, or add a node first";
+  if (who.state == member_state::joining)
+    remedy
+      = model.view().change()->kind == change_kind::replace
+          ? "restart it with a larger disk"
+          : "give it a larger disk, or run 'covey cancel " + who.name + "'";
   return {std::nullopt,
           who.name + " would need "
-            + megabytes_text(copy_margin * disk.incoming)
+            + megabytes_text(room_for_copy(disk.incoming))
             + " for its new replicas, but has only " + megabytes_text(disk.room)
             + " above storage.min-free-mb; " + remedy,
           false, m};
@@ -221,10 +262,13 @@ std::optional<changed_epoch> check_queued_change(epoch x, cluster_space space) {
 /// The first entry of `next` that `from` does not have.
 const member_change* new_entry(const epoch& from, const epoch& next) {
   for (const auto& c : next.changes)
-    if (std::none_of(from.changes.begin(), from.changes.end(),
-                     [&c](const member_change& old) {
-                       return old.member == c.member || old.other == c.member;
-                     }))
+    if ((from.changes.empty() || !only_changes_shares(next, c))
+        && std::none_of(from.changes.begin(), from.changes.end(),
+                        [&](const member_change& old) {
+                          return (old.member == c.member
+                                  || old.other == c.member)
+                                 && !only_changes_shares(from, old);
+                        }))
       return &c;
   return nullptr;
 }
@@ -241,16 +285,17 @@ std::optional<changed_epoch> place_changes(const epoch& from,
                                            const epoch_change& request,
                                            const cluster_space& space,
                                            epoch& next) {
-  const changed_epoch no_gain{std::nullopt, "other ring shares would not help"};
   auto is_for_shares = std::holds_alternative<adjust_ring_shares>(request);
   // After a disaster, nothing may delay the restoration of the replicas.
-  if (next.changes.empty() || !next.lost.empty()
-      || (!is_for_shares && is_space_plentiful(next, space)))
+  if (next.changes.empty() || !next.lost.empty())
+    return std::nullopt;
+  auto disks = with_joining_disks(next, request, space);
+  if (!is_for_shares && is_space_plentiful(next, disks))
     return std::nullopt;
   const auto* added = new_entry(from, next);
   if (next.changes.front().since != next.id)
-    return added != nullptr ? check_queued_change(next, space) : std::nullopt;
-  auto trial = best_trial(next, space);
+    return added != nullptr ? check_queued_change(next, disks) : std::nullopt;
+  auto trial = best_trial(next, disks);
   const auto* postponed = std::get_if<postpone_change>(&request);
   // A change that only starts again is of no use unless it fits now.
   auto must_fit
@@ -265,7 +310,9 @@ std::optional<changed_epoch> place_changes(const epoch& from,
   };
   if (is_for_shares
       && std::all_of(next.members.begin(), next.members.end(), keeps_share))
-    return no_gain;
+    return changed_epoch{
+      std::nullopt, "the fullest disks have no room for the slots that they "
+                    "would get from each other; free space or add a node"};
   return std::nullopt;
 }
 

@@ -12,6 +12,13 @@ namespace covey::core {
 /// A keyspace's instance, and the ID of one of its partitions.
 using partition_ref = std::pair<uint64_t, uint32_t>;
 
+/// A later step of a plan that relieves a disk in several moves.
+struct pending_move {
+  partition_ref partition;
+  member_index from = 0;
+  member_index to = 0;
+};
+
 /// All figures are in bytes.
 struct member_disk {
   /// What the member's files may take above its reserve. 0 means unknown: the

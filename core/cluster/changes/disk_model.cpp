@@ -121,7 +121,7 @@ double disk_model::fill(member_index m, double extra) const {
 bool disk_model::has_room(member_index m, double extra) const {
   const auto& x = disks_[m];
   // Sums that were added and taken away again can leave a fraction of a byte.
-  return x.capacity == 0 || copy_margin * (x.incoming + extra) < x.room + 0.5;
+  return x.capacity == 0 || room_for_copy(x.incoming + extra) < x.room + 0.5;
 }
 
 std::vector<member_index> disk_model::fullest_first() const {

@@ -6,6 +6,8 @@
 #include "covey/core/cluster/changes/cluster_space.hpp"
 #include "covey/core/cluster/changes/slot_finder.hpp"
 
+#include <algorithm>
+
 namespace covey::core {
 
 /// A *fill* is the planned data of a member, divided by its capacity. Below
@@ -19,9 +21,25 @@ inline constexpr double critical_fill = 0.8;
 /// No move raises a fill above this, even if a later move lowers it again.
 inline constexpr double max_passing_fill = 0.9;
 
-/// A copy needs this much room for each of its bytes, because of logs and of
-/// the writes that arrive meanwhile.
-inline constexpr double copy_margin = 1.25;
+/// The room that a member needs in order to copy so many bytes. Compaction and
+/// the writes that arrive meanwhile take a tenth more. The logs hold the
+/// newest part once more, until a checkpoint.
+inline double room_for_copy(double bytes) {
+  constexpr double max_log_bytes = 160 << 20;
+  return bytes + bytes / 10 + std::min(bytes, max_log_bytes);
+}
+
+/// The copy for a split or merge passes through the Raft log and the engine's
+/// log. Each takes this much until it is truncated.
+inline uint64_t copy_headroom(uint64_t bytes) {
+  return std::min(bytes, uint64_t{256} << 20);
+}
+
+/// The room that such a copy needs on each of its replicas. As much as one log
+/// takes stays free for other writes.
+inline uint64_t space_for_copy(uint64_t bytes) {
+  return bytes + 3 * copy_headroom(bytes);
+}
 
 /// Sizes are in bytes on disk. The view must outlive the model.
 class disk_model {

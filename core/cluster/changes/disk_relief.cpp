@@ -112,7 +112,7 @@ private:
         auto fill = model_.fill(to, x.bytes);
         auto copied = x.is_present_on(to) ? 0 : x.bytes;
         if (fill > goal_ || !is_receiver(from, to)
-            || copy_margin * copied > disk.eventual_room + freed_by_moves(to))
+            || room_for_copy(copied) > disk.eventual_room + freed_by_moves(to))
           continue;
         std::tuple rank{!model_.has_room(to, copied),
                         std::max(fill, model_.fill(from, -x.bytes)), fill};
@@ -199,7 +199,7 @@ private:
     }
     auto fill_after = [&](const replica_move& x) {
       auto room = model_.disks()[x.to].eventual_room - gained[x.to];
-      return copy_margin * bytes_of(x) > room
+      return room_for_copy(bytes_of(x)) > room
                ? HUGE_VAL
                : model_.fill(x.to, gained[x.to] + bytes_of(x) - in_all[x.to]);
     };

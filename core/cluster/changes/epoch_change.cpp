@@ -128,6 +128,7 @@ public:
   }
 
   std::string operator()(const set_weight& x) {
+    drop_share_change(next, x.id);
     auto* m = find(x.id);
     if (m == nullptr)
       return unknown(x.id);
@@ -461,6 +462,7 @@ private:
   }
 
   std::string part(const uuid& id, change_kind kind) {
+    drop_share_change(next, id);
     auto* m = find(id);
     if (m == nullptr)
       return unknown(id);

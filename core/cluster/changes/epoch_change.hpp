@@ -127,6 +127,8 @@ struct replace_member {
   member who;
   std::optional<vacancy> place{};
   uint32_t format = newest_epoch_format;
+  /// Of `who`, which the cluster has not heard from yet. 0: unknown.
+  uint64_t disk_room = 0;
 };
 
 struct set_weight {

@@ -17,6 +17,19 @@ store_limits limits_to_store(const store_limits& own,
   return result;
 }
 
+store_limits highest_limits(const lowered_limits& own,
+                            const std::vector<cluster_settings>& reports) {
+  store_limits result{own.values, {}};
+  for (auto& [name, highest] : result.implied)
+    for (const auto& report : reports) {
+      const auto& value
+        = (report.count(name) != 0 ? report : own.defaults).at(name);
+      if (to_integer(value) > to_integer(highest))
+        highest = value;
+    }
+  return result;
+}
+
 std::string change(epoch& next, const store_limits& x) {
   if (!has_feature(next.version, feature::cluster_limits))
     return "the cluster stores limits only after 'covey upgrade finish'";

@@ -1,9 +1,8 @@
 #include "covey/core/cluster/changes/partition_planner.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/cluster/changes/disk_relief.hpp"
+#include "covey/core/cluster/changes/disk_balancer.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
-#include "covey/core/cluster/changes/ring_shares.hpp"
 
 #include <algorithm>
 #include <array>
@@ -92,12 +91,15 @@ public:
                          + " is not up or not fit to lead, so partitions move "
                            "only to relieve other members; see 'covey status'";
       proposes = !is_paused && (begun_ > 0 || lacks_ranks());
-      result.adjusts_shares = !is_paused && !proposes && needs_other_shares();
+      // Slots move only while all members can take part.
+      result.adjusts_shares = !is_paused && !proposes && !has_unsettled_voters_
+                              && !absent_
+                              && by_disks_.needs_other_shares(in_.space);
     }
     if (proposes)
       result.change = move_partitions{view_.id(), changes()};
     result.moves = std::move(moves_);
-    result.pending = std::move(pending_);
+    result.pending = by_disks_.pending();
     return result;
   }
 
@@ -124,6 +126,8 @@ public:
           .partitions()[disks_.row_of({ks.instance, ks.layout.pending->source})
                           .value()]
           .bytes;
+    auto needed
+      = static_cast<double>(space_for_copy(static_cast<uint64_t>(bytes)));
     std::array<uint32_t, 6> least{};
     least.fill(UINT32_MAX);
     uint16_t result = 0;
@@ -136,7 +140,8 @@ public:
       std::array load{0U, 0U, 0U, leaders[voters[0]], nodes_[voters[0]].leaders,
                       0U};
       for (auto m : voters) {
-        load[0] += disks_.has_room(m, bytes) ? 0 : 1;
+        const auto& disk = disks_.disks()[m];
+        load[0] += disk.capacity != 0 && disk.room < needed ? 1 : 0;
         load[1]
           += raft::contains(target.founders, voter_of(view_.at(m))) ? 1 : 0;
         load[2] += disks_.fill(m, bytes / 2) > crowded_fill ? 1 : 0;
@@ -183,8 +188,6 @@ private:
     uint32_t replicas = 0;
     /// A member takes part in one copy at a time.
     bool is_copying = false;
-    /// A fuller disk waits for its room.
-    bool is_reserved = false;
   };
 
   struct place {
@@ -360,7 +363,7 @@ private:
 
   bool may_begin_copy(const row& x, member_index added) const {
     return is_present(added) && !in_.members[added].is_full
-           && !nodes_[added].is_copying && !nodes_[added].is_reserved
+           && !nodes_[added].is_copying && !by_disks_.is_reserved(added)
            && !nodes_[x.leader()].is_copying
            && disks_.has_room(added, bytes_of(x));
   }
@@ -521,45 +524,6 @@ private:
           || (!has_unsettled_voters_ && move_one_leader(true, is_loaded));
   }
 
-  /// Begins the first move if it can. The others are left for later rounds, and
-  /// no other move takes their room.
-  void begin_relief(const std::vector<replica_move>& moves,
-                    const std::vector<row*>& rows, bool is_resumed) {
-    const auto& first = moves.front();
-    auto& x = *rows[first.row];
-    auto begins = x.may_leave_full_disk && has_all_voters(x)
-                  && may_begin_copy(x, first.to);
-    if (begins) {
-      auto members = placement_.members_at(*x.ks, first.slot);
-      members.prefer(x.leader() != first.from ? x.leader() : first.to);
-      move(x, {members.voters.front(), first.slot}, move_reason::disk);
-    }
-    for (const auto& step : moves) {
-      auto& y = *rows[step.row];
-      nodes_[step.to].is_reserved = true;
-      nodes_[step.from].is_reserved
-        = nodes_[step.from].is_reserved || moves.size() > 1 || is_resumed;
-      y.may_move = y.may_leave_full_disk = false;
-      if (begins ? &step != &first : is_resumed)
-        pending_.push_back({{y.ks->instance, y.id}, step.from, step.to});
-    }
-  }
-
-  /// The rest of an earlier plan, or nothing if it no longer applies.
-  std::vector<replica_move> resumed_moves(const std::vector<row*>& rows) {
-    std::vector<replica_move> result;
-    for (const auto& step : in_.pending) {
-      auto i = disks_.row_of(step.partition);
-      auto move = i && rows[*i] != nullptr
-                    ? move_of_replica(disks_, *i, step.from, step.to)
-                    : std::nullopt;
-      if (!move)
-        return {};
-      result.push_back(*move);
-    }
-    return result;
-  }
-
   void spread_data() {
     std::vector<row*> rows(disks_.partitions().size());
     for (auto& x : rows_)
@@ -572,30 +536,18 @@ private:
              && (x->leader() != from || !is_busy(*x)
                  || disks_.fill(from) > crowded_fill);
     };
-    if (auto moves = resumed_moves(rows); !moves.empty())
-      begin_relief(moves, rows, true);
-    for (auto m : disks_.fullest_first()) {
-      if (disks_.fill(m) <= comfortable_fill || !has_moves_left())
-        return;
-      // One plan of several moves runs at a time, and its members are left to
-      // it.
-      auto moves = nodes_[m].is_reserved && !in_.members[m].is_full
-                     ? std::vector<replica_move>{}
-                     : find_relief(disks_, m, permit);
-      if (moves.size() == 1 || (!moves.empty() && pending_.empty()))
-        begin_relief(moves, rows, false);
-    }
-  }
-
-  /// Slots move only when no partition does, and while all members take part.
-  bool needs_other_shares() const {
-    if (has_unsettled_voters_ || absent_ || !pending_.empty())
-      return false;
-    auto shares = balanced_shares(disks_, in_.space);
-    for (member_index m = 0; m < view_.members(); ++m)
-      if (shares[m] != view_.at(m).ring_share)
-        return true;
-    return false;
+    by_disks_.run(in_.pending, permit, [&](const replica_move& step) {
+      auto* x = rows[step.row];
+      if (x == nullptr || !x->may_leave_full_disk || !has_all_voters(*x)
+          || !may_begin_copy(*x, step.to) || !has_moves_left())
+        return false;
+      auto members = placement_.members_at(*x->ks, step.slot);
+      members.prefer(x->leader() != step.from ? x->leader() : step.to);
+      move(*x, {members.voters.front(), step.slot}, move_reason::disk);
+      return true;
+    });
+    for (auto& x : rows_)
+      x.may_move = x.may_move && !by_disks_.is_row_planned(x.disk_row);
   }
 
   std::vector<worker_outlook> outlook() {
@@ -620,12 +572,12 @@ private:
   const balance_input& in_;
   partition_placement placement_;
   disk_model disks_;
+  disk_balancer by_disks_{disks_};
   std::vector<placed_keyspace> keyspaces_;
   std::vector<row> rows_;
   /// By member index.
   std::vector<node> nodes_;
   std::vector<planned_move> moves_;
-  std::vector<pending_move> pending_;
   /// The first member with slots that is not present.
   std::optional<member_index> absent_;
   /// The moves that are not running yet.

@@ -42,13 +42,6 @@ struct member_capacity {
   bool is_fit = true;
 };
 
-/// A later step of a plan that relieves a disk in several moves.
-struct pending_move {
-  partition_ref partition;
-  member_index from = 0;
-  member_index to = 0;
-};
-
 struct balance_input {
   /// By member index.
   std::vector<member_capacity> members;

@@ -45,4 +45,13 @@ std::string change(epoch& next, const adjust_ring_shares&) {
   return {};
 }
 
+void drop_share_change(epoch& next, const uuid& id) {
+  auto& all = next.changes;
+  if (!all.empty() && all.front().member == id && next.lost.empty()
+      && only_changes_shares(next, all.front())) {
+    all.erase(all.begin());
+    restart_first_change(next);
+  }
+}
+
 } // namespace covey::core

@@ -42,20 +42,24 @@ private:
   std::vector<uuid> fitting_joiners(epoch x, std::vector<uuid> ids,
                                     const cluster_space& space);
   void look_at_growth(const epoch& x, const cluster_space& space);
-  void look_at_active_change(const cluster_view& view,
-                             const liveness_view& seen,
-                             std::vector<uuid> joiners,
-                             const cluster_space& space, uint64_t now_ms);
+  /// Whether the active change lacks room. Call it once for each look.
+  bool is_stuck(const cluster_view& view, const liveness_view& seen,
+                const cluster_space& space);
+  void postpone(const cluster_view& view, std::vector<uuid> joiners,
+                const cluster_space& space);
 
   std::optional<epoch_change> due_;
   std::vector<std::string> problems_;
   /// Those of the last call.
   std::vector<uuid> joiners_;
   uint64_t next_look_ms_ = 0;
-  /// When the active change began, and when one of its receivers was first
-  /// full.
+  /// The planner has found no step for this space.
+  cluster_space refused_for_;
+  uint64_t refused_until_ms_ = 0;
+  /// When the active change began, and for how long in all it has had a full
+  /// receiver.
   epoch_id active_since_;
-  std::optional<uint64_t> full_since_ms_;
+  uint64_t full_ms_ = 0;
   /// It doubles while changes keep running out of room.
   uint64_t patience_ms_ = first_patience_ms;
 };

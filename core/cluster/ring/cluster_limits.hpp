@@ -19,4 +19,9 @@ inline bool is_cluster_limit(std::string_view setting) {
          != 0;
 }
 
+/// No port applies these two, and release 0.6.0 could store them too.
+inline bool is_limit_of_leaders_only(std::string_view setting) {
+  return setting == "limits.siblings" || setting == "limits.operation-cpu-ms";
+}
+
 } // namespace covey::core

@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/ring/epoch.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -37,6 +38,12 @@ struct node_load {
   bool may_scale = true;
   leader_load leaders{};
 };
+
+/// For `disk_free`: without the reserve, unless the capacity is unknown.
+inline uint64_t usable_free_bytes(uint64_t used, uint64_t free,
+                                  uint64_t capacity) {
+  return capacity == 0 ? free : capacity - std::min(capacity, used);
+}
 
 /// The part of its disk that the member's tables take.
 inline double disk_share(const node_load& x) {

@@ -22,22 +22,23 @@ std::vector<double> settled_bytes(epoch x, const cluster_space& space) {
     apply_first_change(x);
   cluster_view view{std::make_shared<const epoch>(x)};
   disk_model model{view, space};
-  std::vector<double> result;
   auto any_replica = [](size_t, member_index) {
     return true;
   };
-  if (!x.pauses_balancing) {
+  if (!x.pauses_balancing)
     relieve_disks(model, comfortable_fill, any_replica, true);
-    auto shares = balanced_shares(model, space);
-    for (member_index m = 0; m < shares.size(); ++m)
-      x.members[m].ring_share = x.members[m].next_ring_share = shares[m];
-  }
-  ++x.id.number;
-  cluster_view with_shares{view, std::make_shared<const epoch>(std::move(x))};
-  disk_model slots{with_shares, space};
+  std::vector<double> result;
   for (member_index m = 0; m < view.members(); ++m)
-    result.push_back(model.disks()[m].planned - model.disks()[m].in_slots
-                     + slots.disks()[m].in_slots);
+    result.push_back(model.disks()[m].planned);
+  if (x.pauses_balancing || !may_need_other_shares(x, space))
+    return result;
+  if (auto made = make_next(x, adjust_ring_shares{}, space); made.next) {
+    cluster_view next{view,
+                      std::make_shared<const epoch>(std::move(*made.next))};
+    disk_model slots{next, space};
+    for (member_index m = 0; m < view.members(); ++m)
+      result[m] += slots.disks()[m].in_slots - model.disks()[m].in_slots;
+  }
   return result;
 }
 

@@ -10,12 +10,6 @@ namespace {
 
 constexpr uint64_t bytes_per_room_mb = 1 << 20;
 
-/// What the Raft log and the engine's log each take until they are truncated.
-/// As much again stays free for other writes.
-uint64_t copy_headroom(uint64_t bytes) {
-  return std::min(bytes, 256 * bytes_per_room_mb);
-}
-
 uint64_t room_of(const std::vector<uint64_t>& room, member_index m) {
   return m < room.size() ? room[m] : UINT64_MAX;
 }
@@ -77,10 +71,6 @@ shortage_among(const cluster_view& view, const keyspace& ks,
 }
 
 } // namespace
-
-uint64_t space_for_copy(uint64_t bytes) {
-  return bytes + 3 * copy_headroom(bytes);
-}
 
 std::optional<space_shortage> shortage_at_target(const cluster_view& view,
                                                  const placed_keyspace& ks,

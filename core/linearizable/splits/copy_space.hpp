@@ -2,16 +2,13 @@
 
 #pragma once
 
-#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/cluster/changes/disk_model.hpp"
 
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace covey::core {
-
-/// The disk space that a copy of this size needs on each of its replicas.
-uint64_t space_for_copy(uint64_t bytes);
 
 struct space_shortage {
   /// One line that names a member, and says what to do.

@@ -22,7 +22,7 @@ from tests.harness.programs import ROOT, wait_until
 
 DATABASES = 16
 # The room on each machine, if it is not 600 MB. Database 0 is too large for n4.
-ROOM_MB = {4: 70, 6: 2400}
+ROOM_MB = {4: 120, 6: 2400}
 # After each step: the members, and the replicas in dc1 and dc2.
 EXPECTED = (1, 1, 0), (1, 1, 0), (3, 3, 0), (6, 3, 0), (12, 3, 0), (12, 3, 2), (6, 3, 0), (3, 3, 0)
 

@@ -97,6 +97,13 @@ class GrowthTest(PresetCase):
 
         wait_until(is_refused, WAIT_SECONDS, "the leader has the lower limit")
 
+    def test_a_node_with_a_lower_limit_lowers_none_for_the_others(self):
+        cluster = self.cluster = self.start_cluster(2)
+        cluster.add_joiner("n3", via="n1", **{"limits.value-bytes": 1000}).start()
+        self.wait_for_members(3)
+        wait_until(lambda: "value-bytes" in self.describe(), WAIT_SECONDS, "the limit is stored")
+        self.done(cluster.covey("--consistency", "ALL", "put", "report", "x" * 100_000))
+
     def test_a_mistyped_rack_is_held_until_the_operator_admits_it(self):
         cluster = self.make_cluster(2)
         first, second = cluster
@@ -118,8 +125,9 @@ class GrowthTest(PresetCase):
         self.start_alone(cluster, "n2")
         self.done(cluster.covey("set", "own", "data", via="n2"))
         cluster["n2"].terminate()
-        outcome = cluster["n2"].start_refused(**{"cluster.join": cluster["n1"].address})
-        self.refused(outcome, 1, "a cluster of this node alone", "empty directory")
+        for flag in "cluster.join", "join":
+            outcome = cluster["n2"].start_refused(**{flag: cluster["n1"].address})
+            self.refused(outcome, 1, "a cluster of this node alone", "empty directory")
         cluster["n2"].start()
         wait_until(
             lambda: cluster.covey("get", "own", via="n2").out == b"data", WAIT_SECONDS, "its data"

@@ -70,10 +70,10 @@ class UnequalDisksTest(ProcessTest):
         flags = "--redis.port=6379", "--keyspaces.default.policy=lww"
         cluster = self.found(1000, 1000, 1000, flags=flags)
         self.fill(150)
-        small = self.start(4, RESERVE_MB + 120)
+        small = self.start(4, RESERVE_MB + 160)
         cluster.wait_for_members(4)
         slots = {x["name"]: x["slots"] for x in cluster.ask("ring")["members"]}
-        self.assertTrue(0 < slots["n4"] < slots["n1"] / 2, slots)
+        self.assertTrue(0 < slots["n4"] < slots["n1"] * 0.7, slots)
         self.assertIn(b"because its disk is small", self.done(cluster.covey("ring")))
         self.assertGreater(small.room_mb(), 10)
         self.assert_has_values(150)
@@ -99,6 +99,15 @@ class UnequalDisksTest(ProcessTest):
         small.resize_disk(1000)
         cluster.wait_for_members(5)
         wait_until(lambda: "n4" in cluster.voters().get("default", ()), WAIT_SECONDS, "its copy")
+
+    def test_a_replacement_that_is_too_small_copies_nothing(self):
+        cluster = self.found(1000, 1000, 1000)
+        self.fill(80)
+        cluster["n3"].kill()
+        small = self.start(4, RESERVE_MB + 60, "--cluster.replaces=n3")
+        wait_until(lambda: "n4 would need" in small.log_text(), WAIT_SECONDS, "it is refused")
+        self.assertEqual(cluster.ask("members")["changes"], [])
+        small.kill()
 
     def test_the_advice_names_a_database_that_more_nodes_would_not_help(self):
         cluster = self.found(400, 400, 400)

@@ -120,20 +120,21 @@ private:
 /// moves. `sets` are the valid sets of replicas without it.
 // NOLINTNEXTLINE(misc-no-recursion): once for each partition
 bool has_simple_placement(const disk_cluster& x, member_index who,
-                          const replica_sets& sets, std::vector<double> rooms,
-                          uint32_t id = 0) {
+                          const replica_sets& sets,
+                          const std::vector<double>& copies, uint32_t id = 0) {
   if (id == x.partition_bytes.size())
     return true;
   std::set<member_index> others{x.voters(id).begin(), x.voters(id).end()};
   if (others.erase(who) == 0)
-    return has_simple_placement(x, who, sets, rooms, id + 1);
-  for (member_index m = 0; m < rooms.size(); ++m) {
+    return has_simple_placement(x, who, sets, copies, id + 1);
+  for (member_index m = 0; m < copies.size(); ++m) {
     auto members = others;
     members.insert(m);
-    auto left = rooms;
-    left[m] -= copy_margin * static_cast<double>(x.partition_bytes[id]);
-    if (left[m] >= 0 && sets.count(members) != 0
-        && has_simple_placement(x, who, sets, left, id + 1))
+    auto more = copies;
+    more[m] += static_cast<double>(x.partition_bytes[id]);
+    if (room_for_copy(more[m]) <= static_cast<double>(x.space().disks[m].room)
+        && sets.count(members) != 0
+        && has_simple_placement(x, who, sets, more, id + 1))
       return true;
   }
   return false;
@@ -202,10 +203,8 @@ CAF_TEST(a member can leave if the others have room for its partitions) {
     auto members = x.now().members;
     members[who].state = member_state::removed;
     auto sets = sets_of(ring{members, x.ks().replication});
-    std::vector<double> rooms;
-    for (const auto& disk : x.space().disks)
-      rooms.push_back(static_cast<double>(disk.room));
-    auto fits = has_simple_placement(x, who, sets, rooms);
+    auto fits
+      = has_simple_placement(x, who, sets, std::vector<double>(members.size()));
     auto error = x.try_change(leave_member{members[who].id});
     ++(error.empty() ? accepted : refused);
     CAF_CHECK(error.empty() || !fits);

@@ -36,7 +36,7 @@ struct watcher {
     auto space = x.space();
     for (member_index m = 0; m < x.view().members(); ++m)
       seen.members[m].disk_full = space.disks[m].room == 0;
-    now_ms += room_watch::first_patience_ms;
+    now_ms += room_watch::look_ms;
     return watch.due(
       x.view(), seen, {std::move(joiners)},
       [&space] {
@@ -149,7 +149,7 @@ CAF_TEST(a join that cannot fit is held and others join meanwhile) {
   CAF_CHECK(std::get<start_joins>(step).ids == std::vector{large});
   CAF_CHECK(mentions(
     node.watch.problems().at(0),
-    "n103 would need 500 MB for its new replicas, but has only 100 MB"));
+    "n103 would need 600 MB for its new replicas, but has only 100 MB"));
   CAF_REQUIRE_EQUAL(x.try_change(step), "");
   CAF_CHECK(!node.look(x, {small}));
   x.capacities[3] = 1000 * mb;
@@ -176,7 +176,9 @@ CAF_TEST(a decommission whose receiver is full lets a join go first) {
   CAF_REQUIRE_EQUAL(x.try_to_decide(leave_member{x.view().at(3).id}), "");
   x.capacities[0] = x.held(0);
   watcher node;
-  CAF_CHECK(!node.look(x) && !node.look(x));
+  for (uint64_t ms = 0; ms < room_watch::first_patience_ms;
+       ms += room_watch::look_ms)
+    CAF_CHECK(node.watch.problems().empty() && !node.look(x));
   CAF_CHECK(mentions(node.watch.problems().at(0), "n100 would need"));
   auto who = x.admit({1000});
   CAF_REQUIRE_EQUAL(x.try_to_decide(node.look(x, {who}).value()), "");
@@ -199,6 +201,74 @@ CAF_TEST(changes that cannot fit are refused also while they would be queued) {
                      "n104 would need"));
   CAF_CHECK(mentions(x.try_to_decide(remove_member{x.view().at(1).id}),
                      "n104 would need"));
+}
+
+CAF_TEST(a higher replication gives a small disk fewer slots) {
+  disk_cluster x{{{2000}, {2000}, {2000}, {190}}, 1, "1"};
+  x.slot_bytes = 240 * mb;
+  alter_keyspace three;
+  three.name = "slots";
+  three.replication = parse_replication("3");
+  three.together = true;
+  CAF_REQUIRE_EQUAL(x.try_change(three), "");
+  CAF_CHECK_LESS(x.fill(3), crowded_fill);
+}
+
+CAF_TEST(a replacement gets the partitions whatever its name) {
+  for (const auto* name : {"a", "b", "c", "d", "e", "f"}) {
+    disk_cluster x{{{2000}, {2000}, {2000}, {40}}, 4};
+    x.partition_bytes.assign(4, 50 * mb);
+    x.balance();
+    auto who = make_member(name, "a");
+    who.rack = "r1";
+    CAF_REQUIRE_EQUAL(x.try_to_decide(replace_member{x.view().at(1).id, who}),
+                      "");
+    for (uint32_t id = 0; id < 4; ++id)
+      CAF_CHECK(!x.ks().at(slot_of_partition(x.ks(), id)).is_home(3));
+  }
+}
+
+CAF_TEST(a replacement that is too small gets fewer slots or is refused) {
+  for (size_t members : {3U, 5U}) {
+    auto x = equal_disks(members, 1);
+    x.slot_bytes = 200 * mb;
+    replace_member change{x.view().at(1).id, make_member("small", "a")};
+    change.who.rack = "r1";
+    change.disk_room = 100 * mb;
+    auto error = x.try_to_decide(change);
+    CAF_CHECK(members == 3
+                ? mentions(error, "restart it with a larger disk")
+                : x.now().members.back().next_ring_share < full_ring_share / 2);
+  }
+}
+
+CAF_TEST(a disk of the same size can replace one that is nearly full) {
+  disk_cluster x{{{100'000}, {100'000}, {100'000}}, 1};
+  x.slot_bytes = 88'000 * mb;
+  replace_member change{x.view().at(1).id, make_member("same", "a")};
+  change.disk_room = x.capacities[1];
+  CAF_CHECK_EQUAL(x.try_to_decide(change), "");
+}
+
+CAF_TEST(one full disk gives up slots and two need a new node) {
+  auto x = equal_disks(5, 1);
+  x.slot_bytes = 100 * mb;
+  x.capacities[4] = x.held(4);
+  CAF_REQUIRE_EQUAL(x.try_to_decide(adjust_ring_shares{}), "");
+  auto carrier = x.view().change()->member;
+  CAF_CHECK(make_next(x.now(), leave_member{carrier}).next);
+  CAF_REQUIRE_EQUAL(x.try_to_decide(cancel_change{carrier}), "");
+  x.capacities[3] = x.held(3);
+  CAF_CHECK(mentions(x.try_to_decide(adjust_ring_shares{}), "add a node"));
+  CAF_CHECK(x.advice({}).what == scaling::add);
+}
+
+CAF_TEST(a lowered limit counts only if all members have it) {
+  const std::string name = "limits.siblings";
+  lowered_limits own{{{name, "8"}}, {{name, "64"}}};
+  CAF_CHECK_EQUAL(
+    highest_limits(own, {own.values, {{name, "10"}}}).implied.at(name), "10");
+  CAF_CHECK_EQUAL(highest_limits(own, {own.values, {}}).implied.at(name), "64");
 }
 
 CAF_TEST(the size of a change counts slots and partitions) {
