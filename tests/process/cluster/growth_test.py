@@ -93,7 +93,7 @@ class GrowthTest(PresetCase):
 
         def is_refused():
             client.run(["DEL", "sparse"])
-            return "1000" in str(client.run(["APPEND", "sparse", b"x" * 2000]))
+            return "exceeds maximum" in client.run(["APPEND", "sparse", b"x" * 2000])
 
         wait_until(is_refused, WAIT_SECONDS, "the leader has the lower limit")
 
