@@ -133,6 +133,11 @@ public:
       add_member admission{who};
       admission.is_batched = gathers_joins;
       if (decide(admission).empty()) {
+        // Late and duplicate machines count as ordered here; core.room tests
+        // which members are marked.
+        auto marked = *now;
+        marked.members.back().is_autoscaled = true;
+        now = std::make_shared<epoch>(std::move(marked));
         scalers.emplace_back(policy_);
         dead.push_back(false);
         joined[id] = who.id;
