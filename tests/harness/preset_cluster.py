@@ -54,7 +54,11 @@ class PresetCase(ProcessTest):
         self.cluster.start()
         for name in "default", "dynamodb", *(f"db{i}" for i in range(1, 16)):
             self.wait_for_keyspace(name)
+        wait_until(self.has_stored_limit, WAIT_SECONDS, "the cluster stores the preset's limit")
         return self.cluster
+
+    def has_stored_limit(self) -> bool:
+        return b"value-bytes" in self.cluster.covey("describe").out
 
     def wait_for_keyspace(self, name: str) -> None:
         command = "--keyspace", name, "count"

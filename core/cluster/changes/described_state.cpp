@@ -3,6 +3,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/access/access_change.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/ring/cluster_limits.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
 namespace covey::core {
@@ -41,6 +42,9 @@ uint64_t description_hash(const epoch& x) {
   write_policy(out, x.access);
   write_retired(out, x.access.retired);
   for (const auto& [name, value] : x.settings) {
+    // A starting node may store these at any time, and no plan depends on them.
+    if (is_cluster_limit(name) && !is_limit_of_leaders_only(name))
+      continue;
     out.bytes(name);
     out.bytes(value);
   }

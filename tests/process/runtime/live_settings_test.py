@@ -76,7 +76,8 @@ class LiveSettingsTest(PresetCase):
         outcome = cluster.apply("[keyspaces.db1]\nmax-mb = 77\n[settings.node]\nport = 1\n")
         self.assertEqual(outcome.code, REJECTED)
         self.assertNotIn("max-mb = 77", self.describe())
-        self.assertNotIn("[settings", self.describe())
+        # The preset's limit on values is the only setting that the cluster stores.
+        self.assertNotIn("[settings", self.describe().replace("[settings.limits]\nvalue-bytes", ""))
         table = self.done(cluster.covey("settings")).decode()
         self.assertRegex(table, r"storage\.cache-mb +restart +")
         self.assertRegex(table, r"log\.level +live +")
