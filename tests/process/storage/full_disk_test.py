@@ -41,7 +41,7 @@ class FullDiskTest(MergeableCase):
         self.assertRegex(self.client(cluster["n3"])("SET refused value"), "^-.*disk_full")
         self.assertIsNone(self.client(cluster["n3"], "ALL")("GET refused"))
 
-    def test_a_new_node_takes_data_from_a_full_one_and_a_blocked_change_says_why(self) -> None:
+    def test_a_new_node_takes_data_from_a_full_one_and_cannot_give_it_back(self) -> None:
         cluster = self.start_three()
         count = 100
         self.write(self.client(cluster["n2"], "ALL"), *(f"SET old{i} a" for i in range(count)))
@@ -61,12 +61,9 @@ class FullDiskTest(MergeableCase):
         self.wait(lambda: cluster.statistic("n1", "trees.records") < count, "n1 drops moved slots")
         self.assertEqual(writer.pipeline(*(f"GET old{i}" for i in range(count))), ["a"] * count)
 
-        waiting = cluster.start_covey("decommission", "n4", via="n2")
-        self.addCleanup(waiting.communicate)
-        self.addCleanup(waiting.kill)
         self.wait(
-            lambda: b"blocked: n1 has a full disk" in cluster.covey("status", via="n2").out,
-            "the status names the full disk",
+            lambda: "n1 would need" in cluster.covey("decommission", "n4", "--dry-run").err,
+            "the refusal names the full disk",
         )
 
     def test_a_quorum_of_full_nodes_reads_removes_and_lowers_the_replication(self) -> None:
