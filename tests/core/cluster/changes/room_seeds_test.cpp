@@ -170,7 +170,9 @@ CAF_TEST(growing partitions never fill a disk and end near the best placement) {
   CAF_MESSAGE("the fullest disk against the best placement: at most " << worst);
 }
 
-CAF_TEST(a join copies little more than the new node ends with) {
+// A single join can be followed by a swap of large partitions, so only the sum
+// of many is limited.
+COVEY_FULL_RUN_TEST(joins copy little more than the new nodes end with) {
   uint64_t copied = 0;
   uint64_t kept = 0;
   for (uint64_t seed = 0; seed < covey::test::random_cases(20); ++seed) {
