@@ -140,7 +140,7 @@ CAF_TEST(a dry run tells what would move and gives nobody an epoch) {
   node->counts_data = true;
   for (const auto& ks : view->keyspaces())
     if (ks.name != "lww")
-      node->cluster.meters.of(ks.id).total.lock()->data.bytes = 100 * 16384;
+      node->cluster.meters.of(ks.id).total.lock()->data.bytes = 100ULL * 16384;
   decide(core::add_member{fresh()});
   auto in = join();
   in.set_dry_run(true);
