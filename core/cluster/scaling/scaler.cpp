@@ -11,6 +11,8 @@ namespace {
 constexpr uint64_t ranks = 8;
 /// After a change that was refused.
 constexpr uint64_t refusal_s = 30;
+/// After a failed attempt to become the leader, as before the first links.
+constexpr uint64_t candidacy_s = 3;
 /// After an order that was given up: at least, doubled each time, and at most.
 constexpr uint64_t first_pause_s = 60;
 constexpr uint64_t last_pause_s = 14'400;
@@ -233,7 +235,8 @@ void scaler::decided(const std::string& error, uint64_t now_s) {
   }
   why_ = error;
   more_ = 0;
-  not_before_s_ = std::max(not_before_s_, now_s + refusal_s);
+  not_before_s_
+    = std::max(not_before_s_, now_s + (acts_ ? refusal_s : candidacy_s));
 }
 
 } // namespace covey::core
