@@ -2,6 +2,7 @@
 
 #include "covey/core/cluster/access/access_change.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 
 #include <algorithm>
 #include <string>

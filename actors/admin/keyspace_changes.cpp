@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/clock_skew.hpp"
 #include "covey/core/cluster/changes/change_moves.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/keyspace_fields.hpp"

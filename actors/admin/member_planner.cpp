@@ -3,6 +3,7 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/core/cluster/changes/change_guard.hpp"
 #include "covey/core/cluster/changes/change_moves.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/member_changes.hpp"

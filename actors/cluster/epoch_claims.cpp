@@ -1,5 +1,7 @@
 #include "covey/actors/cluster/epoch_claims.hpp"
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 namespace covey {

@@ -3,6 +3,7 @@
 #include "covey/actors/node/cluster_load.hpp"
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 namespace covey {

@@ -1,5 +1,6 @@
 #include "covey/actors/cluster/epoch_rounds.hpp"
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 namespace covey {

@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/timeouts.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <algorithm>

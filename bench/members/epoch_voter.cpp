@@ -1,5 +1,6 @@
 #include "covey/bench/members/epoch_voter.hpp"
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <utility>

@@ -4,6 +4,7 @@
 #include "covey/core/cluster/access/retired_secrets.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
 #include "covey/core/cluster/changes/described_state.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/feature.hpp"
 #include "covey/messages/epoch_frames.hpp"

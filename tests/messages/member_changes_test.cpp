@@ -2,6 +2,7 @@
 
 #define CAF_SUITE messages.member_changes
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/messages/member_changes.hpp"
 #include "covey/tests/core/epochs.hpp"
 #include "covey/tests/test.hpp"

@@ -7,6 +7,7 @@
 #include "covey/actors/dynamodb/keyspace_store.hpp"
 #include "covey/actors/memcached/memcached_session.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/linearizable/failed_calls.hpp"
 #include "covey/tests/actors/failure_table.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"

@@ -1,6 +1,7 @@
 #include "covey/core/cluster/changes/default_replication.hpp"
 
 #include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-// Changes of an epoch: each makes the next epoch of one, or says why not.
+// The changes that can be applied to an epoch (next_epoch.hpp).
 
 #pragma once
 
@@ -333,29 +333,5 @@ struct changed_epoch {
   /// Set if the error is that this member's disk is too small.
   std::optional<member_index> lacks_room{};
 };
-
-/// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
-/// be once its changes are finished, and it continues `from`. The replicas of a
-/// change that starts are placed by `space`, and a new change must fit.
-changed_epoch make_next(const epoch& from, const epoch_change& change,
-                        const cluster_space& space = {});
-
-/// As `make_next`, but cheap: it neither validates the epoch nor places data.
-changed_epoch draft_next(const epoch& from, const epoch_change& change);
-
-/// Removed members exit once they adopt `to`. If the voters that remain are no
-/// majority of `from`, they could then never learn that `to` was chosen. In
-/// that case, a removed `learner` must not adopt it before one of them has, and
-/// they are returned. Otherwise the result is empty.
-std::vector<member_index> must_adopt_first(const epoch& from, const epoch& to,
-                                           member_index learner);
-
-/// What `to` has that `from` had not, in a few words for logs and plans:
-/// "keyspace carts of replication 3; member n4 is joining".
-std::string difference(const epoch& from, const epoch& to);
-
-/// The part of it that is about who scales the cluster, and what is being done;
-/// empty if that is as before.
-std::string scaling_difference(const epoch& from, const epoch& to);
 
 } // namespace covey::core

@@ -1,7 +1,6 @@
-// What an epoch changes, in words.
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 
 #include "covey/core/cluster/changes/described_state.hpp"
-#include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/place_change.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"

@@ -73,10 +73,6 @@ private:
   std::set<member_index> gone_;
 };
 
-/// Gives an instance, places and founders to the first keyspace that awaits
-/// them, and places the target of a new split. `x` is valid.
-void found_partitions(epoch& x, const cluster_space& space = {});
-
 /// Lets the partitions of `x` continue without its lost members, whose voter
 /// ids become invalid. Pending splits are cancelled, because either side may
 /// lose its part.

@@ -1,6 +1,7 @@
 #include "covey/core/cluster/changes/room_watch.hpp"
 
 #include "covey/core/cluster/changes/disk_model.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,7 @@
 
 #include "covey/core/cluster/changes/disk_relief.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/ring_shares.hpp"
 
 #include <algorithm>

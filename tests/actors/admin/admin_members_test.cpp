@@ -3,6 +3,7 @@
 #define CAF_SUITE actors.admin_members
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/actors/gateway/gateway_fixture.hpp"
 

@@ -5,6 +5,7 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/linearizable/settings_survey.hpp"
 #include "covey/tests/actors/fixture.hpp"
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/cluster/epoch_keeper.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/tests/actors/fixture.hpp"

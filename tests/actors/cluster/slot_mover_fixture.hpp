@@ -4,6 +4,7 @@
 
 #include "covey/actors/cluster/slot_mover.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/rebalancing/move_record.hpp"
 #include "covey/core/leaderless/quorums/scan_page.hpp"
 #include "covey/tests/actors/fixture.hpp"

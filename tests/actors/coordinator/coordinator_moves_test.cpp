@@ -3,6 +3,7 @@
 #define CAF_SUITE actors.coordinator_moves
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/tests/actors/coordinator/coordinator_fixture.hpp"
 
 #include <algorithm>

@@ -4,6 +4,7 @@
 
 #include "covey/actors/linearizable/partition_node.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/linearizable/frame_routing.hpp"
 #include "covey/core/linearizable/splits/split_driver.hpp"

@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/disk_trust.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/tests/actors/repair/exchange_fixture.hpp"
 
 namespace anti_entropy_moves_test {

@@ -4,6 +4,7 @@
 
 #include "covey/actors/repair/hint_store.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/tests/actors/storage/shard_fixture.hpp"
 
 #include <set>

@@ -1,6 +1,7 @@
 #include "covey/tests/simulation/faults/member_operator.hpp"
 
 #include "covey/core/cluster/changes/given_up.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 
 #include <caf/all.hpp>
 

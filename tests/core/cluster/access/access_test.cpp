@@ -4,6 +4,8 @@
 
 #include "covey/core/cluster/access/login_desk.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <caf/test/unit_test.hpp>

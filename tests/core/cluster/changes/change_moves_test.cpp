@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <caf/test/unit_test.hpp>

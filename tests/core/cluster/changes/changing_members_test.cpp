@@ -8,6 +8,7 @@
 #define CAF_SUITE core.changing_members
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/core/leaderless/quorums/consistency.hpp"
 #include "covey/tests/core/cluster/ring/ring_model.hpp"

@@ -4,6 +4,8 @@
 #define CAF_SUITE core.data_loss
 
 #include "covey/core/cluster/changes/data_loss.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/changes/disk_model.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/scaling/cost_history.hpp"
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
 #include "covey/tests/core/cluster/changes/placed_cluster.hpp"

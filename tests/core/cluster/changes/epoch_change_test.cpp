@@ -2,6 +2,8 @@
 
 #define CAF_SUITE core.epoch_change
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/ring.hpp"
 #include "covey/tests/core/cluster/changes/epoch_changes.hpp"
 #include "covey/tests/core/random_cases.hpp"

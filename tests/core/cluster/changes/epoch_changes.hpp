@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <caf/test/unit_test.hpp>

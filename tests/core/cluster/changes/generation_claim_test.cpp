@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/changes/generation_claim.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/core/epochs.hpp"
 

@@ -5,6 +5,7 @@
 #include "covey/core/cluster/changes/default_replication.hpp"
 #include "covey/core/cluster/changes/join_doubts.hpp"
 #include "covey/core/cluster/changes/join_gatherer.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/core/epochs.hpp"
 

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.keyspace_closing
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/core/epochs.hpp"
 

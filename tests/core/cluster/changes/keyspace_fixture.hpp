@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/linearizable/partition_settings.hpp"

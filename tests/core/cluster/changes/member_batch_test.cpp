@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/join_gatherer.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/core/cluster/changes/epoch_changes.hpp"

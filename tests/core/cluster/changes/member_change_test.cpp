@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.member_change
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/ring/ring.hpp"
 #include "covey/tests/core/cluster/changes/epoch_changes.hpp"
 

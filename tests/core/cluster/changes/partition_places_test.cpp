@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.partition_places
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/linearizable/partition_settings.hpp"

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/tests/core/epochs.hpp"
 

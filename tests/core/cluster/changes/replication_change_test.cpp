@@ -3,6 +3,7 @@
 #define CAF_SUITE core.replication_change
 
 #include "covey/core/cluster/changes/change_moves.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/changes/replication_change.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"

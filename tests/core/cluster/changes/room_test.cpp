@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/limit_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/room_watch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/tests/core/cluster/changes/disk_cluster.hpp"

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.vacancies
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/changes/vacancies.hpp"
 #include "covey/core/cluster/gossip/settled_epoch.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.version_change
 
 #include "covey/core/base/build.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/version_change.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/releases.hpp"

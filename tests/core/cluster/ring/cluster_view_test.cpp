@@ -1,6 +1,7 @@
 #define CAF_SUITE core.cluster_view
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/tests/core/epochs.hpp"
 

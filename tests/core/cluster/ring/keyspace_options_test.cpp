@@ -4,6 +4,8 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_difference.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"

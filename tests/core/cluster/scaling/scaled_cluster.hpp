@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/changes/join_gatherer.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/tests/core/cluster/changes/epoch_changes.hpp"
 

@@ -3,6 +3,7 @@
 
 #define CAF_SUITE core.scaling_orders
 
+#include "covey/core/cluster/changes/epoch_difference.hpp"
 #include "covey/core/cluster/ring/member_address.hpp"
 #include "covey/tests/core/cluster/scaling/scaled_cluster.hpp"
 

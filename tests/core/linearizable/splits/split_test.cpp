@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.split
 
+#include "covey/core/cluster/changes/next_epoch.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"

@@ -1,4 +1,4 @@
-#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/next_epoch.hpp"
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
@@ -9,6 +9,7 @@
 #include "covey/core/cluster/changes/join_doubts.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/limit_change.hpp"
+#include "covey/core/cluster/changes/partition_founding.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/changes/place_change.hpp"
 #include "covey/core/cluster/changes/room.hpp"
