@@ -71,7 +71,7 @@ void partition_node::start_replicas() {
   replicas_.emplace(engine_, jobs_, options_.replicas, view_, self_, random_());
   life_ = random_() | 1;
   row_repairer::links links;
-  links.send = [this](core::member_index to, core::batch_response x) {
+  links.send = [this](core::member_index to, core::repair_message x) {
     send_item(to, std::move(x));
   };
   links.peers = [this](const core::partition_id& id) {
@@ -190,11 +190,6 @@ void partition_node::take_response(core::member_index from,
     if (auto* replica = replicas_->find(x.partition))
       return replica->stale_load().delay_merge(
         options_.replicas.execution.merge_idle_ms);
-  if (core::is_repair_notice(results)) {
-    if (repairs_)
-      repairs_->receive(from, x);
-    return;
-  }
   if (results == core::notice::large_entry || results == core::notice::busy)
     router_.on_busy(x.partition, now_ms());
   else if (auto epoch = core::decode_logged_epoch(results))
@@ -278,7 +273,7 @@ bool partition_node::receive(core::member_index from,
   // A second replica of another host's partition would vote under the same ID.
   const auto& share = options_.replicas.share;
   if (!are_all_in(share, x->messages) || !are_all_in(share, x->batches)
-      || !are_all_in(share, x->responses))
+      || !are_all_in(share, x->responses) || !are_all_in(share, x->repairs))
     return false;
   core::peer_host sender{from, x->header.sender};
   relays_.note_direct(from);
@@ -300,6 +295,9 @@ bool partition_node::receive(core::member_index from,
       take_response(*origin, response);
       seek_relay(from, response);
     }
+  for (auto& repair : x->repairs)
+    if (auto origin = sender_of(from, repair); origin && repairs_)
+      repairs_->receive(*origin, std::move(repair));
   core::recycle_vectors(*x);
   return true;
 }

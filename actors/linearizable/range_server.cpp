@@ -114,12 +114,12 @@ void range_server::read(const asker& who, uint32_t space, request x) {
       return reply(who, {result->id, rows_kind::unavailable});
     // A write-out may have shown the job the effects of later entries.
     result->applied = replica->raft().group().applied;
-    reply(who, *result);
+    reply(who, std::move(*result));
   });
 }
 
-void range_server::reply(const asker& who, const core::rows_reply& x) {
-  send_(who.first, notice_of(who.second, core::encode(x)));
+void range_server::reply(const asker& who, core::rows_reply x) {
+  send_(who.first, {who.second, std::move(x)});
 }
 
 } // namespace covey

@@ -12,7 +12,7 @@ namespace covey {
 /// Any replica with a copy can serve, as far as it can read its own rows.
 class range_server {
 public:
-  using sender = std::function<void(core::member_index, core::batch_response)>;
+  using sender = std::function<void(core::member_index, core::repair_message)>;
 
   /// The references outlive the server, and `jobs` must forget its jobs when
   /// the server is destroyed.
@@ -38,7 +38,7 @@ private:
   };
 
   void read(const asker& who, uint32_t space, request x);
-  void reply(const asker& who, const core::rows_reply& x);
+  void reply(const asker& who, core::rows_reply x);
 
   storage::engine& engine_;
   replica_set& replicas_;

@@ -42,21 +42,19 @@ void row_repairer::tick(uint64_t now_ms, uint32_t round_trip_ms,
   advance();
 }
 
-void row_repairer::receive(core::member_index from,
-                           const core::batch_response& x) {
-  auto results = x.results.view();
-  if (auto request = core::decode_rows_request(results))
+void row_repairer::receive(core::member_index from, core::repair_message x) {
+  if (auto* request = std::get_if<core::rows_request>(&x.body))
     return server_.receive(from, x.partition, std::move(*request), now_ms_);
-  if (auto request = core::decode_overlap_request(results))
+  if (auto* request = std::get_if<core::overlap_request>(&x.body))
     return server_.receive(from, x.partition, std::move(*request), now_ms_);
-  news_.fetched_bytes += results.size();
-  auto reply = core::decode_rows_reply(results);
-  if (!reply || !chunk_ || !(target_->partition == x.partition))
+  news_.fetched_bytes += core::encoded_size(x.body);
+  if (!chunk_ || !(target_->partition == x.partition))
     return;
+  auto& reply = std::get<core::rows_reply>(x.body);
   if (overlap_)
-    overlap_->receive(from, *reply);
+    overlap_->receive(from, reply);
   else
-    chunk_->receive(from, std::move(*reply));
+    chunk_->receive(from, std::move(reply));
 }
 
 std::optional<row_repairer::target>
@@ -227,7 +225,7 @@ void row_repairer::advance_chunk() {
   using outcome = core::chunk_repair::outcome;
   const auto& partition = *target_->partition;
   if (auto peer = chunk_->next_peer(now_ms_, timeout_ms_))
-    links_.send(*peer, notice_of(partition, core::encode(chunk_->request())));
+    links_.send(*peer, {partition, chunk_->request()});
   if (chunk_->result() == outcome::found && has_applied(chunk_->awaited()))
     return patch(chunk_->changes(), chunk_->end());
   if (chunk_->result() != outcome::lost)
@@ -236,7 +234,7 @@ void row_repairer::advance_chunk() {
     return give_up({}, chunk_->end().empty() ? target_->to : chunk_->end());
   overlap_.emplace(*chunk_, ++last_request_, now_ms_);
   for (auto peer : chunk_->damaged_peers())
-    links_.send(peer, notice_of(partition, core::encode(overlap_->request())));
+    links_.send(peer, {partition, overlap_->request()});
 }
 
 void row_repairer::advance_overlap() {

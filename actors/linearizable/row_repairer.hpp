@@ -40,8 +40,7 @@ public:
 
   void tick(uint64_t now_ms, uint32_t round_trip_ms,
             const core::feature_set& features);
-  /// Takes a notice for which `core::is_repair_notice` is true.
-  void receive(core::member_index from, const core::batch_response& x);
+  void receive(core::member_index from, core::repair_message x);
   /// Call it after each turn.
   void advance();
   repair_news take_news() {

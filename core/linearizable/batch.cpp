@@ -164,6 +164,29 @@ void read_response(byte_reader& in, const shared_bytes& buffer,
     read_times(in, x.times);
 }
 
+/// The wire has no list of repair messages, so each travels as a leader report.
+void write_repair(byte_writer& out, const repair_message& x) {
+  batch_response report;
+  report.partition = x.partition;
+  report.what = batch_response::kind::leader_report;
+  report.results = encode_repair_notice(x.body);
+  report.relay = x.relay;
+  write_response(out, report);
+}
+
+/// Drops a malformed repair message, but not the rest of its frame.
+void read_response_or_repair(byte_reader& in, const shared_bytes& buffer,
+                             host_frame& frame) {
+  auto& x = add_to_batch(frame.responses, {});
+  read_response(in, buffer, x);
+  if (x.what != batch_response::kind::leader_report
+      || !is_repair_notice(x.results.view()))
+    return;
+  if (auto body = decode_repair_notice(x.results.view()))
+    frame.repairs.push_back({x.partition, std::move(*body), x.relay});
+  frame.responses.pop_back();
+}
+
 std::optional<frame_header> read_frame_header(byte_reader& in) {
   auto life = in.u64();
   auto epoch = in.varint();
@@ -216,6 +239,7 @@ void recycle_vectors(host_frame& x) {
   recycle(x.messages);
   recycle(x.batches);
   recycle(x.responses);
+  x.repairs.clear();
 }
 
 void append_encoded(const host_frame& x, std::string& result) {
@@ -236,9 +260,11 @@ void append_encoded(const host_frame& x, std::string& result) {
   out.varint(x.batches.size());
   for (const auto& item : x.batches)
     write_batch(out, item);
-  out.varint(x.responses.size());
+  out.varint(x.responses.size() + x.repairs.size());
   for (const auto& item : x.responses)
     write_response(out, item);
+  for (const auto& item : x.repairs)
+    write_repair(out, item);
 }
 
 std::optional<frame_header> decode_frame_header(std::string_view bytes) {
@@ -263,7 +289,7 @@ std::optional<host_frame> decode_host_frame(const shared_bytes& bytes) {
   for (auto n = in.varint(); n > 0 && in.ok(); --n)
     read_batch(in, bytes, add_to_batch(result.batches, {}));
   for (auto n = in.varint(); n > 0 && in.ok(); --n)
-    read_response(in, bytes, add_to_batch(result.responses, {}));
+    read_response_or_repair(in, bytes, result);
   return in.done() ? std::optional{std::move(result)} : std::nullopt;
 }
 

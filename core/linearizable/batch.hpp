@@ -7,6 +7,7 @@
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/linearizable/host_share.hpp"
+#include "covey/core/linearizable/repair/rows_exchange.hpp"
 #include "covey/core/raft/message.hpp"
 
 namespace covey::core {
@@ -52,7 +53,7 @@ struct batch_item {
   uint16_t end_slot = 0;
 };
 
-/// The ends of a batch or response that travels through a third member.
+/// The ends of an item that travels through a third member.
 struct relay_path {
   member_index from = 0;
   member_index to = 0;
@@ -125,11 +126,14 @@ inline constexpr std::string_view feed = "f";
 inline constexpr std::string_view unlocked = "u";
 /// To the leader: the sender serves too many stale reads for a merge.
 inline constexpr std::string_view stale_load = "s";
-/// These two continue with a `rows_request` or a `rows_reply`. No
-/// logged epoch begins with these bytes.
-inline constexpr std::string_view rows_request = {"\x80\0R", 3};
-inline constexpr std::string_view rows_reply = {"\x80\0P", 3};
 } // namespace notice
+
+/// A request or reply between two replicas, one of which repairs damaged rows.
+struct repair_message {
+  partition_id partition;
+  repair_body body;
+  std::optional<relay_path> relay{};
+};
 
 struct group_message {
   partition_id partition;
@@ -155,6 +159,7 @@ struct host_frame {
   std::vector<group_message> messages;
   std::vector<batch> batches;
   std::vector<batch_response> responses;
+  std::vector<repair_message> repairs{};
 };
 
 std::string encode(const host_frame& x);

@@ -26,7 +26,8 @@ size_t bytes_of_entries(const std::vector<raft::entry>& entries) {
 }
 
 bool has_no_items(const host_frame& x) {
-  return x.messages.empty() && x.batches.empty() && x.responses.empty();
+  return x.messages.empty() && x.batches.empty() && x.responses.empty()
+         && x.repairs.empty();
 }
 
 /// Every log has index 0, and no refusal of stream 0 rewinds the leader, so
@@ -92,6 +93,13 @@ void frame_outbox::add(member_index to, batch_response x) {
                   ? stream_of(x.partition, stream_use::responses)
                   : 0;
   add_to_batch(frame_for(to, stream).responses, std::move(x));
+}
+
+void frame_outbox::add(member_index to, repair_message x) {
+  auto stream = encoded_size(x.body) > large_item_bytes
+                  ? stream_of(x.partition, stream_use::responses)
+                  : 0;
+  frame_for(to, stream).repairs.push_back(std::move(x));
 }
 
 void frame_outbox::note_received(member_index from, const group_message& x) {

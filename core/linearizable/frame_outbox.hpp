@@ -34,6 +34,7 @@ public:
   void add(member_index to, group_message x);
   void add(member_index to, batch x);
   void add(member_index to, batch_response x);
+  void add(member_index to, repair_message x);
   /// Call it for each Raft message that arrives.
   void note_received(member_index from, const group_message& x);
   void disconnected(member_index peer);

@@ -20,6 +20,7 @@ std::map<uint32_t, host_frame> split_by_worker(host_frame x, uint32_t workers) {
   distribute(&host_frame::messages);
   distribute(&host_frame::batches);
   distribute(&host_frame::responses);
+  distribute(&host_frame::repairs);
   if (parts.empty()) {
     // Two shares overlap if their workers are equal modulo this number.
     auto step = std::gcd(x.header.sender.workers, workers);

@@ -1,17 +1,22 @@
 #include "covey/core/linearizable/repair/rows_exchange.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/linearizable/batch.hpp"
 
 namespace covey::core {
 
 namespace {
 
-/// Like `notice::rows_request`.
-constexpr std::string_view overlap_request_notice = {"\x80\0O", 3};
+// DO NOT CHANGE: these prefixes travel. No other results of a leader report,
+// such as a logged epoch, begin with their first two bytes.
+constexpr size_t repair_prefix_bytes = 3;
+constexpr std::string_view rows_request_prefix{"\x80\0R", repair_prefix_bytes};
+constexpr std::string_view overlap_request_prefix{"\x80\0O",
+                                                  repair_prefix_bytes};
+constexpr std::string_view rows_reply_prefix{"\x80\0P", repair_prefix_bytes};
 
-std::string encode_range_request(std::string_view kind, const rows_request& x) {
-  std::string result{kind};
+std::string encode_range_request(std::string_view prefix,
+                                 const rows_request& x) {
+  std::string result{prefix};
   byte_writer out{result};
   out.u64(x.id);
   out.varint(x.era);
@@ -22,35 +27,16 @@ std::string encode_range_request(std::string_view kind, const rows_request& x) {
   return result;
 }
 
-std::optional<rows_request> read_range_request(std::string_view kind,
-                                               byte_reader& in) {
-  if (in.raw(kind.size()) != kind)
-    return std::nullopt;
-  rows_request x{in.u64(),
-                 in.varint(),
-                 in.varint(),
-                 std::string{in.bytes()},
-                 std::string{in.bytes()},
-                 in.u64()};
-  return in.ok() && x.from < x.to ? std::optional{std::move(x)} : std::nullopt;
-}
-
-} // namespace
-
-std::string encode(const rows_request& x) {
-  return encode_range_request(notice::rows_request, x);
-}
-
-std::string encode(const overlap_request& x) {
-  auto result = encode_range_request(overlap_request_notice, x.range);
+std::string encode_overlap_request(const overlap_request& x) {
+  auto result = encode_range_request(overlap_request_prefix, x.range);
   byte_writer out{result};
   for (const auto& key : x.keys)
     out.bytes(key);
   return result;
 }
 
-std::string encode(const rows_reply& x) {
-  std::string result{notice::rows_reply};
+std::string encode_rows_reply(const rows_reply& x) {
+  std::string result{rows_reply_prefix};
   byte_writer out{result};
   out.u64(x.id);
   out.u8(static_cast<uint8_t>(x.what));
@@ -60,39 +46,65 @@ std::string encode(const rows_reply& x) {
   return result;
 }
 
-bool is_repair_notice(std::string_view results) {
-  auto start = results.substr(0, notice::rows_request.size());
-  return start == notice::rows_request || start == notice::rows_reply
-         || start == overlap_request_notice;
+std::optional<rows_request> read_range_request(byte_reader& in) {
+  rows_request x{in.u64(),
+                 in.varint(),
+                 in.varint(),
+                 std::string{in.bytes()},
+                 std::string{in.bytes()},
+                 in.u64()};
+  return in.ok() && x.from < x.to ? std::optional{std::move(x)} : std::nullopt;
 }
 
-std::optional<rows_request> decode_rows_request(std::string_view results) {
-  byte_reader in{results};
-  auto x = read_range_request(notice::rows_request, in);
-  return in.done() ? std::move(x) : std::nullopt;
-}
-
-std::optional<overlap_request>
-decode_overlap_request(std::string_view results) {
-  byte_reader in{results};
-  auto range = read_range_request(overlap_request_notice, in);
+std::optional<overlap_request> read_overlap_request(byte_reader& in) {
+  auto range = read_range_request(in);
   if (!range)
     return std::nullopt;
   overlap_request x{std::move(*range), {}};
   while (in.ok() && in.remaining() > 0)
     x.keys.emplace_back(in.bytes());
-  return in.done() ? std::optional{std::move(x)} : std::nullopt;
+  return x;
 }
 
-std::optional<rows_reply> decode_rows_reply(std::string_view results) {
-  byte_reader in{results};
-  if (in.raw(notice::rows_reply.size()) != notice::rows_reply)
-    return std::nullopt;
+std::optional<rows_reply> read_rows_reply(byte_reader& in) {
   rows_reply x{in.u64(), static_cast<rows_reply::kind>(in.u8()), in.varint(),
                std::string{in.bytes()}, std::string{in.bytes()}};
-  return in.done() && x.what <= rows_reply::kind::known
-           ? std::optional{std::move(x)}
-           : std::nullopt;
+  return x.what <= rows_reply::kind::known ? std::optional{std::move(x)}
+                                           : std::nullopt;
+}
+
+} // namespace
+
+size_t encoded_size(const repair_body& x) {
+  // Repairs are too rare for this copy to matter.
+  return encode_repair_notice(x).size();
+}
+
+std::string encode_repair_notice(const repair_body& x) {
+  if (const auto* request = std::get_if<rows_request>(&x))
+    return encode_range_request(rows_request_prefix, *request);
+  if (const auto* request = std::get_if<overlap_request>(&x))
+    return encode_overlap_request(*request);
+  return encode_rows_reply(std::get<rows_reply>(x));
+}
+
+bool is_repair_notice(std::string_view results) {
+  auto prefix = results.substr(0, repair_prefix_bytes);
+  return prefix == rows_request_prefix || prefix == overlap_request_prefix
+         || prefix == rows_reply_prefix;
+}
+
+std::optional<repair_body> decode_repair_notice(std::string_view results) {
+  byte_reader in{results};
+  auto prefix = in.raw(repair_prefix_bytes);
+  std::optional<repair_body> x;
+  if (prefix == rows_request_prefix)
+    x = read_range_request(in);
+  else if (prefix == overlap_request_prefix)
+    x = read_overlap_request(in);
+  else if (prefix == rows_reply_prefix)
+    x = read_rows_reply(in);
+  return in.done() ? std::move(x) : std::nullopt;
 }
 
 } // namespace covey::core

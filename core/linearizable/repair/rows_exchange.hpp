@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 namespace covey::core {
@@ -57,14 +58,18 @@ struct rows_reply {
   std::string rows{};
 };
 
-/// The results of a notice.
-std::string encode(const rows_request& x);
-std::string encode(const overlap_request& x);
-std::string encode(const rows_reply& x);
+using repair_body = std::variant<rows_request, overlap_request, rows_reply>;
+
+/// The bytes that `x` takes in a frame, without its address.
+size_t encoded_size(const repair_body& x);
+
+// On the wire, a body takes the place of the results in a leader report. Only
+// the codec of frames (batch.cpp) needs the following functions.
+
+std::string encode_repair_notice(const repair_body& x);
+/// Whether the results of a leader report are a body, which may be malformed.
 bool is_repair_notice(std::string_view results);
-/// Nothing for any other results.
-std::optional<rows_request> decode_rows_request(std::string_view results);
-std::optional<overlap_request> decode_overlap_request(std::string_view results);
-std::optional<rows_reply> decode_rows_reply(std::string_view results);
+/// Returns nothing if `results` is not a valid body.
+std::optional<repair_body> decode_repair_notice(std::string_view results);
 
 } // namespace covey::core

@@ -74,9 +74,7 @@ CAF_TEST(the changes cover what the peer has sent and nothing after it) {
   x.receive(2, {8, kind::rows, 12, "m", good});
   x.receive(2, {7, kind::rows, 12, "c", good});
   CAF_CHECK(x.result() == outcome::open);
-  x.receive(2,
-            decode_rows_reply(encode(rows_reply{7, kind::rows, 12, "m", good}))
-              .value());
+  x.receive(2, {7, kind::rows, 12, "m", good});
   CAF_CHECK(x.result() == outcome::found && x.end() == "m"
             && x.awaited() == 12);
   CAF_CHECK(
@@ -120,16 +118,12 @@ CAF_TEST(the known rows of all damaged peers are combined) {
   failed.receive(failed.next_peer(0, 1000).value(), {7, kind::damaged, 0, "m"});
   CAF_REQUIRE(!failed.next_peer(0, 1000) && failed.result() == outcome::lost);
   overlap_repair x{failed, 8, 0};
-  auto message = encode(x.request());
-  CAF_CHECK(is_repair_notice(message) && !decode_rows_request(message));
-  auto request = decode_overlap_request(message).value();
+  const auto& request = x.request();
   CAF_CHECK(request.range.to == "k"
             && request.keys == (std::vector<std::string>{"b", "c", "d"}));
   auto first = chunk_of({{"b", "new"}, {"h", "beyond the next reply"}}).rows;
   x.receive(1, {7, kind::known, 20, "b", {}});
-  x.receive(
-    1, decode_rows_reply(encode(rows_reply{8, kind::known, 12, "k", first}))
-         .value());
+  x.receive(1, {8, kind::known, 12, "k", first});
   CAF_CHECK(!x.is_done(999, 1000) && x.is_done(1000, 1000));
   std::string second;
   append_effect(second, "c", std::nullopt);
