@@ -1,6 +1,7 @@
 #include "covey/messages/client_rules.hpp"
 
 #include "covey/messages/atoms.hpp"
+#include "covey/messages/backup_update.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
@@ -47,16 +48,19 @@ std::string refusal(const caller& by, cluster_role needed) {
 std::string refusal(const caller& by, const wire::StatusRequest& in) {
   if (in.compact())
     return refusal(by, cluster_role::admin);
-  for (const auto& mark : in.completed_backup().standby_marks())
-    if (auto text = refusal(by, keyspace_right::write, mark.first);
-        !text.empty())
-      return text;
-  if (!in.completed_backup().standby_marks().empty())
+  auto update = decode_backup_update(in);
+  if (update && !std::holds_alternative<cluster_id_request>(update->body)) {
+    const auto* marked = std::get_if<mark_update>(&update->body);
+    // The record silences an alert, so only a user who could have made the
+    // backup may send it.
+    if (marked == nullptr)
+      return refusal(by, keyspace_right::read, core::all_keyspaces);
+    for (const auto& mark : marked->marks)
+      if (auto text = refusal(by, keyspace_right::write, mark.first);
+          !text.empty())
+        return text;
     return {};
-  // The record silences an alert, so only a user who could have made the
-  // backup may send it.
-  if (in.has_completed_backup() && in.completed_backup().cluster_id() == 0)
-    return refusal(by, keyspace_right::read, core::all_keyspaces);
+  }
   return refusal(by, in.basic() && !in.clients() && !in.top()
                        ? cluster_role::none
                        : cluster_role::monitor);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/messages/admin.hpp"
+#include "covey/messages/backup_update.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/messages/login.hpp"
 #include "covey/messages/survey.hpp"
@@ -302,7 +303,7 @@ using surveyor_actor = caf::typed_actor<
   // Null if this node's own status is unavailable.
   caf::replies_to<survey_atom>::with<survey_ptr>,
   // True once the record is on this node's disk.
-  caf::replies_to<completed_backup>::with<bool>,
+  caf::replies_to<backup_update>::with<bool>,
   // From the peer's surveyor.
   caf::reacts_to<gossip_frame>,
   // The link is null if the peer's release has no surveyor.
@@ -360,7 +361,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::login_attempt)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::core::login_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::survey_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::surveyor_actor)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::completed_backup)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::backup_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::slow_command_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_report)

@@ -29,10 +29,6 @@ struct cluster_survey {
 
 using survey_ptr = std::shared_ptr<const cluster_survey>;
 
-struct completed_backup {
-  wire::BackupRecord record;
-};
-
 /// Newest first.
 struct slow_command_list {
   std::vector<wire::MemberReport::SlowCommand> commands;

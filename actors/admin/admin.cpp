@@ -207,9 +207,9 @@ admin_state::status(const wire::StatusRequest& in,
 }
 
 admin_state::promise<wire::StatusReply>
-admin_state::record_backup(const wire::StatusRequest& in) {
+admin_state::record_backup(uint64_t id, backup_update update) {
   auto to = self_->make_response_promise<wire::StatusReply>();
-  auto finish = [this, to, id = in.id()](bool stored) {
+  auto finish = [this, to, id](bool stored) {
     --statuses_in_flight_;
     auto reply = admin_error<wire::StatusReply>(
       id, stored ? errc::none : errc::unavailable,
@@ -221,18 +221,14 @@ admin_state::record_backup(const wire::StatusRequest& in) {
     finish(false);
     return to;
   }
-  // An archiver reports every few seconds.
-  if (const auto& x = in.completed_backup(); x.points().deadline_ms() == 0
-                                             && x.cluster_id() == 0
-                                             && x.standby_marks().empty())
+  // An archiver reports every few seconds, so only its last report is audited.
+  const auto* report = std::get_if<points_report>(&update.body);
+  if (report != nullptr && report->points.deadline_ms() == 0)
     audit(*node_, *sender_,
-          fmt::format("{} by {}",
-                      x.has_points() ? "continuous backup ended"
-                                     : "backup completed",
-                      sender_->describe()));
-  self_
-    ->request(surveyor_, backup_record_timeout,
-              completed_backup{in.completed_backup()})
+          "continuous backup ended by " + sender_->describe());
+  if (std::holds_alternative<completed_backup>(update.body))
+    audit(*node_, *sender_, "backup completed by " + sender_->describe());
+  self_->request(surveyor_, backup_record_timeout, std::move(update))
     .then(finish, [finish](const caf::error&) {
       finish(false);
     });
@@ -651,9 +647,9 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
   return {
     [this](const wire::StatusRequest& in, const traffic_source_actor& gateway) {
       return if_permitted<wire::StatusReply>(in, [&] {
-        return in.has_completed_backup() ? record_backup(in)
-               : in.top()                ? top(in)
-                                         : status(in, gateway);
+        if (auto update = decode_backup_update(in))
+          return record_backup(in.id(), std::move(*update));
+        return in.top() ? top(in) : status(in, gateway);
       });
     },
     [this](const wire::RingRequest& in) {

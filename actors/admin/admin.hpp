@@ -72,7 +72,7 @@ private:
   /// Concurrent requests share one reading of the engine's statistics.
   promise<wire::StatusReply> status(const wire::StatusRequest& in,
                                     const traffic_source_actor& gateway);
-  promise<wire::StatusReply> record_backup(const wire::StatusRequest& in);
+  promise<wire::StatusReply> record_backup(uint64_t id, backup_update update);
   promise<wire::StatusReply> top(const wire::StatusRequest& in);
   void finish_statuses(const statistic_list& engine,
                        const traffic_source_actor& gateway);

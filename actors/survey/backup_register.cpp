@@ -56,36 +56,36 @@ bool backup_register::owes_cluster_id() const {
   return first - members.begin() == node_->self;
 }
 
-wire::BackupRecord backup_register::changed_by(wire::BackupRecord x) const {
-  x.DiscardUnknownFields();
+wire::BackupRecord backup_register::changed_by(const backup_update& x) const {
   auto view = node_->newest_view();
   auto result = last_;
-  if (!x.standby_marks().empty()) {
+  if (const auto* update = std::get_if<mark_update>(&x.body)) {
     auto& marks = *result.mutable_standby_marks();
-    for (const auto& mark : x.standby_marks())
+    for (const auto& mark : update->marks)
       if (mark.second.empty()
           || view->epoch().find_keyspace(mark.first) == nullptr)
         marks.erase(mark.first);
       else
         marks[mark.first] = mark.second.substr(0, max_standby_mark_bytes);
-  } else if (x.has_points()) {
-    limit_points(view->epoch(), *result.mutable_points() = x.points());
+  } else if (const auto* report = std::get_if<points_report>(&x.body)) {
+    limit_points(view->epoch(), *result.mutable_points() = report->points);
   } else {
-    result.set_id(x.id().substr(0, max_backup_id_bytes));
-    result.set_keys(x.keys());
-    result.set_bytes(x.bytes());
-    result.set_incremental(x.incremental());
-    result.set_began_ms(x.began_ms());
+    const auto& backup = std::get<completed_backup>(x.body);
+    result.set_id(backup.id.substr(0, max_backup_id_bytes));
+    result.set_keys(backup.keys);
+    result.set_bytes(backup.bytes);
+    result.set_incremental(backup.is_incremental);
+    result.set_began_ms(backup.began_ms);
     result.set_completed_us(node_->date_us());
   }
   result.set_version(std::max(node_->date_us(), last_.version() + 1));
   return result;
 }
 
-void backup_register::record(wire::BackupRecord x,
+void backup_register::record(const backup_update& x,
                              const std::function<void(bool)>& done) {
-  if (x.cluster_id() == 0)
-    adopt(changed_by(std::move(x)));
+  if (!std::holds_alternative<cluster_id_request>(x.body))
+    adopt(changed_by(x));
   else if (last_.cluster_id() == 0)
     choose_cluster_id();
   save(done);

@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/survey/peer_surveyors.hpp"
+#include "covey/messages/backup_update.hpp"
 #include "covey/messages/status/trigger_reports.hpp"
 
 #include <cstdint>
@@ -22,8 +23,8 @@ public:
   const wire::BackupRecord& last() const {
     return last_;
   }
-  /// Notes that `x` has just completed. Tells `done` whether that is on disk.
-  void record(wire::BackupRecord x, const std::function<void(bool)>& done);
+  /// Applies a client's update. Tells `done` whether the record is on disk.
+  void record(const backup_update& x, const std::function<void(bool)>& done);
   /// Adopts a peer's record if it is newer.
   void merge(const wire::BackupRecord& x);
   void send_to(core::member_index peer) const;
@@ -35,8 +36,8 @@ private:
   void choose_cluster_id();
   /// Whether this node should choose the ID without being asked.
   bool owes_cluster_id() const;
-  /// `last_` with the changes of the request.
-  wire::BackupRecord changed_by(wire::BackupRecord x) const;
+  /// `last_` with the changes of `x`, which is not a `cluster_id_request`.
+  wire::BackupRecord changed_by(const backup_update& x) const;
   void adopt(const wire::BackupRecord& x);
   /// A later tick stores them, so that many reports share one write.
   void adopt_triggers(const trigger_reports& news);

@@ -156,9 +156,9 @@ surveyor_state::start(const node_context_ptr& node,
     [this](survey_atom) {
       return survey();
     },
-    [this](completed_backup& in) {
+    [this](const backup_update& in) {
       auto stored = self_->make_response_promise<bool>();
-      backups_->record(std::move(in.record), [stored](bool written) mutable {
+      backups_->record(in, [stored](bool written) mutable {
         stored.deliver(written);
       });
       return stored;

@@ -7,6 +7,7 @@
 #include "covey/client/common/warnings.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 #include "covey/core/flow/scan_schedule.hpp"
+#include "covey/messages/backup_update.hpp"
 
 #include <algorithm>
 
@@ -38,10 +39,8 @@ uint64_t steady_ms_plus(microseconds offset) {
 
 void announce_points(const common_arguments& opts, client& kv,
                      const wire::BackupRecord::Points& x) {
-  wire::StatusRequest request;
-  request.set_basic(true);
-  *request.mutable_completed_backup()->mutable_points() = x;
-  checked_reply(kv.status(opts.request, std::move(request)));
+  checked_reply(
+    kv.status(opts.request, encode_backup_update({points_report{x}})));
 }
 
 bool problem_list::attempt(const std::string& task,

@@ -2,6 +2,7 @@
 
 #include "covey/client/archive/point_series.hpp"
 #include "covey/client/description/saved_description.hpp"
+#include "covey/messages/backup_update.hpp"
 
 namespace covey::client {
 
@@ -35,10 +36,8 @@ wire::StatusReply describe_with_id(const common_arguments& opts, client& kv) {
   auto status = checked_reply(kv.describe(opts.request));
   if (status.cluster_id() != 0)
     return status;
-  wire::StatusRequest request;
-  request.set_basic(true);
-  request.mutable_completed_backup()->set_cluster_id(1);
-  checked_reply(kv.status(opts.request, std::move(request)));
+  checked_reply(
+    kv.status(opts.request, encode_backup_update({cluster_id_request{}})));
   return checked_reply(kv.describe(opts.request));
 }
 

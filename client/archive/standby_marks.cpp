@@ -2,6 +2,7 @@
 
 #include "covey/client/common/retries.hpp"
 #include "covey/core/base/parsing.hpp"
+#include "covey/messages/backup_update.hpp"
 
 namespace covey::client {
 
@@ -17,15 +18,19 @@ standby_position parse_position(std::string_view text) {
   return result;
 }
 
-wire::FeedPage standby_marks::ask(uint32_t slot,
-                                  const wire::StandbyMark& request) {
+standby_marks::mark_reply
+standby_marks::ask(uint32_t slot, const core::mark_request& request) {
   struct reply {
     errc code;
     wire::ScanReply content;
   };
   wire::ScanRequest query;
   query.set_slot(slot);
-  *query.mutable_mark() = request;
+  auto& encoded = *query.mutable_mark();
+  encoded.set_writes(request.writes);
+  encoded.set_standby(request.token);
+  encoded.set_expected(request.expected);
+  encoded.set_next(request.next);
   auto send = [&] {
     auto promise = std::make_shared<std::promise<wire::ScanReply>>();
     feed_queries::send(kv_, query, how_, [promise](wire::ScanReply&& x) {
@@ -46,7 +51,7 @@ wire::FeedPage standby_marks::ask(uint32_t slot,
   if (page.first_slot() != slot || page.end_slot() == slot)
     throw tool_error{"the partitions of keyspace " + how_.keyspace
                      + " are changing"};
-  return page;
+  return {page.mark(), page.keys(), page.end_slot()};
 }
 
 std::string standby_marks::leaderless_mark() const {
@@ -57,11 +62,9 @@ std::string standby_marks::leaderless_mark() const {
 }
 
 void standby_marks::set_leaderless_mark(const std::string& text) const {
-  wire::StatusRequest update;
-  update.set_basic(true);
-  (*update.mutable_completed_backup()->mutable_standby_marks())[how_.keyspace]
-    = text;
-  checked_reply(kv_.status(how_, std::move(update)));
+  mark_update update;
+  update.marks[how_.keyspace] = text;
+  checked_reply(kv_.status(how_, encode_backup_update({std::move(update)})));
 }
 
 standby_marks::state standby_marks::read() {
@@ -71,9 +74,9 @@ standby_marks::state standby_marks::read() {
     result.keys = 0;
     for (uint32_t slot = 0;
          slot < core::slot_count && seen_.count(slot) == 0;) {
-      auto page = ask(slot, {});
-      seen_[std::exchange(slot, page.end_slot())] = page.mark();
-      *result.keys += page.keys();
+      auto reply = ask(slot, {});
+      seen_[std::exchange(slot, reply.end_slot)] = reply.mark;
+      *result.keys += reply.keys;
     }
   } else {
     seen_[0] = leaderless_mark();
@@ -95,17 +98,17 @@ standby_marks::state standby_marks::read() {
 
 void standby_marks::write(const std::optional<standby_position>& x,
                           uint32_t token) {
-  wire::StandbyMark request;
-  request.set_writes(true);
-  request.set_standby(token);
+  core::mark_request request;
+  request.writes = true;
+  request.token = token;
   // The random number tells this attempt from one that a disk has brought back.
   if (x)
-    request.set_next(
-      std::to_string(x->number) + ' ' + std::to_string(x->time_ms)
-      + (x->is_partial ? " partial " : " whole ")
-      + std::to_string(x->cluster_id) + ' ' + std::to_string(x->lasting_keys)
-      + ' ' + std::to_string(kv_.new_request_id().low) + ' '
-      + std::to_string(x->generation_ms));
+    request.next = std::to_string(x->number) + ' ' + std::to_string(x->time_ms)
+                   + (x->is_partial ? " partial " : " whole ")
+                   + std::to_string(x->cluster_id) + ' '
+                   + std::to_string(x->lasting_keys) + ' '
+                   + std::to_string(kv_.new_request_id().low) + ' '
+                   + std::to_string(x->generation_ms);
   auto require = [this](bool is_unchanged) {
     if (!is_unchanged)
       throw tool_error{"keyspace " + how_.keyspace
@@ -114,14 +117,14 @@ void standby_marks::write(const std::optional<standby_position>& x,
   auto old = std::exchange(seen_, {});
   if (!is_linearizable_) {
     require(leaderless_mark() == old[0]);
-    set_leaderless_mark(seen_[0] = request.next());
+    set_leaderless_mark(seen_[0] = request.next);
     return;
   }
   for (uint32_t slot = 0; slot < core::slot_count && seen_.count(slot) == 0;) {
-    request.set_expected(old[slot]);
-    auto page = ask(slot, request);
-    require(page.mark() == request.next());
-    seen_[std::exchange(slot, page.end_slot())] = page.mark();
+    request.expected = old[slot];
+    auto reply = ask(slot, request);
+    require(reply.mark == request.next);
+    seen_[std::exchange(slot, reply.end_slot)] = reply.mark;
   }
 }
 

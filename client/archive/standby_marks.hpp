@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/client/archive/keyspace_copy.hpp"
+#include "covey/core/linearizable/mark_request.hpp"
 
 namespace covey::client {
 
@@ -55,7 +56,18 @@ public:
   }
 
 private:
-  wire::FeedPage ask(uint32_t slot, const wire::StandbyMark& request);
+  /// The state of one partition after a `core::mark_request`.
+  struct mark_reply {
+    /// Empty if the partition has no mark.
+    std::string mark;
+    uint64_t keys = 0;
+    /// The first slot of the next partition.
+    uint32_t end_slot = 0;
+  };
+
+  /// Sends `request` to the partition that begins at `slot`. Only this function
+  /// knows that a mark travels in a scan, and returns in a page of a feed.
+  mark_reply ask(uint32_t slot, const core::mark_request& request);
   std::string leaderless_mark() const;
   void set_leaderless_mark(const std::string& text) const;
 

@@ -10,6 +10,7 @@
 #include "covey/client/common/table.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/base/utc_text.hpp"
+#include "covey/messages/backup_update.hpp"
 
 #include <thread>
 
@@ -55,7 +56,7 @@ private:
   void copy_all(const std::string& folder);
   /// Writes a backup that is not a point.
   void write_folder(const wire::StatusReply& status);
-  wire::BackupRecord totals() const;
+  completed_backup totals() const;
   /// A failure only prints a warning, because the backup is complete.
   void tell_cluster() const;
   void summarize() const;
@@ -125,14 +126,14 @@ void backup_run::copy_all(const std::string& folder) {
   location_.write(folder + "/manifest.json", manifest_);
 }
 
-wire::BackupRecord backup_run::totals() const {
-  wire::BackupRecord result;
-  result.set_id(manifest_.id);
-  result.set_began_ms(began_ms_);
-  result.set_incremental(!manifest_.base.empty());
+completed_backup backup_run::totals() const {
+  completed_backup result;
+  result.id = manifest_.id;
+  result.began_ms = began_ms_;
+  result.is_incremental = !manifest_.base.empty();
   for (const auto& ks : manifest_.keyspaces) {
-    result.set_keys(result.keys() + ks.keys);
-    result.set_bytes(result.bytes() + ks.bytes());
+    result.keys += ks.keys;
+    result.bytes += ks.bytes();
   }
   return result;
 }
@@ -141,10 +142,7 @@ void backup_run::tell_cluster() const {
   // One keyspace must not pass for a backup of the cluster.
   if (opts_.keyspace_given)
     return;
-  wire::StatusRequest request;
-  request.set_basic(true);
-  *request.mutable_completed_backup() = totals();
-  auto reply = kv_.status(opts_.request, std::move(request));
+  auto reply = kv_.status(opts_.request, encode_backup_update({totals()}));
   if (reply.backup_recorded())
     return;
   std::fprintf(stderr,
@@ -155,8 +153,8 @@ void backup_run::tell_cluster() const {
 
 void backup_run::summarize() const {
   auto total = totals();
-  auto keys = total.keys();
-  auto bytes = total.bytes();
+  auto keys = total.keys;
+  auto bytes = total.bytes;
   uint64_t rows = 0;
   for (const auto& ks : manifest_.keyspaces)
     for (const auto& part : ks.parts)
