@@ -23,9 +23,9 @@ bool has_same_content(const backup_manifest& x, const backup_manifest& y) {
 } // namespace
 
 void description_recorder::load() {
-  if (described_epoch_ != 0 && clock::now() < loaded_ + context_.check_period())
+  if (described_epoch_ && clock::now() < loaded_ + context_.check_period())
     return;
-  auto known_epoch = std::exchange(described_epoch_, 0);
+  auto known_epoch = std::exchange(described_epoch_, std::nullopt);
   auto status = describe_with_id(opts_, context_.kv);
   auto owner = owner_of_points(context_.location);
   if (owner.point.number == 0)
@@ -68,11 +68,11 @@ void description_recorder::record(
   point.is_secondary = is_secondary;
   auto now_ms = context_.now_ms();
   auto has_gone_back = now_ms + point_grace_ms < newest_.time_ms;
-  if (status.epoch_number() + 1 <= described_epoch_ && !has_gone_back
-      && point.new_keyspaces == was_new && is_secondary == old.is_secondary
-      && newest_.is_checked)
+  if (described_epoch_ && status.epoch_number() <= *described_epoch_
+      && !has_gone_back && point.new_keyspaces == was_new
+      && is_secondary == old.is_secondary && newest_.is_checked)
     return;
-  described_epoch_ = 0;
+  described_epoch_.reset();
   add_description(opts_, context_.kv, status, next);
   point.is_manual = !opts_.follows;
   // A last backup without the key must not cost the standby all its logins.
@@ -108,7 +108,7 @@ void description_recorder::record(
     is_lost_ = false;
     context_.expect_cluster(point.cluster_id);
   }
-  described_epoch_ = status.epoch_number() + 1;
+  described_epoch_ = status.epoch_number();
 }
 
 } // namespace covey::client

@@ -4,6 +4,8 @@
 
 #include "covey/client/archive/archive_context.hpp"
 
+#include <optional>
+
 namespace covey::client {
 
 /// One thread uses it. Failures throw `tool_error`.
@@ -33,8 +35,9 @@ private:
   backup_manifest newest_;
   /// The next description is written even if nothing has changed.
   bool is_lost_ = false;
-  /// Of the cluster when `newest_` was current; 0 after a failure.
-  uint64_t described_epoch_ = 0;
+  /// The number of the cluster's epoch when `newest_` was last known to be
+  /// current. Nothing at the start and after a failure.
+  std::optional<uint64_t> described_epoch_;
   clock::time_point loaded_{};
 };
 
