@@ -1,6 +1,7 @@
 #include "covey/actors/redis/lua/lua_values.hpp"
 
 #include "covey/actors/redis/lua/lua_numbers.hpp"
+#include "covey/core/linearizable/rows/sorted_sets/scores.hpp"
 
 #include <cstdlib>
 #include <optional>
@@ -139,7 +140,7 @@ private:
     if (read_field(lua_, "ok", text))
       return reply::status(std::move(text));
     if (push_field_of_type(lua_, "double", LUA_TNUMBER))
-      return reply::real(lua_tonumber(lua_, -1));
+      return core::sorted_sets::double_reply(lua_tonumber(lua_, -1));
     if (read_field(lua_, "big_number", text)) {
       for (auto& c : text)
         c = c == '\r' || c == '\n' ? ' ' : c;

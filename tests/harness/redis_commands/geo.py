@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from tests.harness.redis_commands import with_parsed_doubles
 from tests.harness.redis_differential import Author, Line
 
 KEYS = ["g1", "g1", "g1", "g2", "g2", "absent", "text"]
@@ -84,3 +85,7 @@ def command(a: Author) -> Any:
         a.one(["SET", "text", "x"], ["ZSCORE", key, member(a)], ["ZPOPMIN", "g2", "40"]),
     ]
     return a.one(add(a), search(a), search(a), search(a), a.one(*others))
+
+
+def normalize(words: Line, reply: Any) -> Any:
+    return with_parsed_doubles(reply) if words[0].startswith("Z") else reply

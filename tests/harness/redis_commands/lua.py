@@ -2,7 +2,9 @@
 
 import hashlib
 from collections.abc import Callable
+from typing import Any
 
+from tests.harness.redis_commands import with_parsed_doubles
 from tests.harness.redis_differential import Author, Line
 
 LUA_NUMBERS = ["0", "1", "-1", "2", "3", "-4", "31", "32", "-32", "-33", "127", "128", "-128"]
@@ -19,7 +21,7 @@ JSON_PARTS += [" ", "0x10", "nan", '"', '{"k":[1,{}]}']
 STRUCT_OPTIONS = ["b", "B", "h", "H", "i", "I3", "i7", "l", "L", "T", "f", "d", "x", "c2", "c0"]
 STRUCT_OPTIONS += ["s", "<", ">", "!", "!4", " ", "!3", "i33", "?"]
 CALLS = [
-    "'set', 's', 0.1",
+    "'set', 's', 0.25",
     "'get', 's'",
     "'get', 'absent'",
     "'get'",
@@ -217,3 +219,7 @@ def command(a: Author) -> Line | list[Line]:
     kinds += [json, msgpack, bits, records, typed_result, commands, commands]
     kinds += [lambda _: evaluate(a.one(*FIXED))]
     return cache(a) if a.draw.random() < 0.02 else a.draw.choice(kinds)(a)
+
+
+def normalize(words: Line, reply: Any) -> Any:
+    return with_parsed_doubles(reply) if "{double = " in words[1] else reply

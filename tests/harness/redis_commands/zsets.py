@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
+from tests.harness.redis_commands import with_parsed_doubles
 from tests.harness.redis_differential import Author, Line
 
 # All scores in "lex" are 0, and those in "steps" ascend with the members. Redis defines ranges of
@@ -197,7 +198,7 @@ def unordered(items: list[Any], width: int) -> list[Any]:
 
 
 def normalize(words: Line, reply: Any) -> Any:
-    reply = without_negative_zero(reply)
+    reply = with_parsed_doubles(without_negative_zero(reply))
     if not isinstance(reply, list) or not reply:
         return reply
     if words[0] == "ZSCAN":

@@ -3,8 +3,10 @@
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/linearizable/rows/row_format.hpp"
 
+#include <array>
 #include <cctype>
 #include <cerrno>
+#include <charconv>
 #include <cmath>
 
 namespace covey::core::sorted_sets {
@@ -29,7 +31,62 @@ uint64_t ordered_bits(double score) {
   return score < 0 ? ~to_bits(score) : to_bits(score) | sign_bit;
 }
 
+/// The shortest form of a finite number above 0.
+struct decimal_digits {
+  explicit decimal_digits(double x) {
+    std::array<char, 32> text{};
+    auto* end = std::to_chars(text.data(), text.data() + text.size(), x,
+                              std::chars_format::scientific)
+                  .ptr;
+    const auto* at = text.data();
+    for (; *at != 'e'; ++at)
+      if (*at != '.')
+        digits += *at;
+    std::from_chars(at + (at[1] == '+' ? 2 : 1), end, exponent);
+  }
+
+  std::string digits;
+  /// The power of ten of the first digit.
+  int exponent = 0;
+};
+
+std::string magnitude_text(double x) {
+  // The thresholds at which Redis changes to an exponent.
+  constexpr int max_trailing_zeros = 7;
+  constexpr int max_decimals = 6;
+  constexpr int max_exponent_of_long_fraction = 3;
+  auto [digits, exponent] = decimal_digits{x};
+  auto decimals = static_cast<int>(digits.size()) - 1 - exponent;
+  if (decimals <= 0 && -decimals <= max_trailing_zeros)
+    return digits.append(static_cast<size_t>(-decimals), '0');
+  if (decimals > 0
+      && (decimals <= max_decimals
+          || std::abs(exponent) <= max_exponent_of_long_fraction)) {
+    if (exponent < 0)
+      digits.insert(0, static_cast<size_t>(-exponent), '0');
+    return digits.insert(digits.size() - static_cast<size_t>(decimals), 1, '.');
+  }
+  if (digits.size() > 1)
+    digits.insert(1, 1, '.');
+  return digits + (exponent < 0 ? "e" : "e+") + std::to_string(exponent);
+}
+
 } // namespace
+
+std::string double_text(double x) {
+  constexpr double max_whole = 0x1p62;
+  auto magnitude = std::abs(x);
+  if (x != 0 && magnitude <= max_whole && std::trunc(x) == x)
+    return std::to_string(static_cast<int64_t>(x));
+  if (std::isnan(x))
+    return "nan";
+  auto text = x == 0 ? "0" : std::isinf(x) ? "inf" : magnitude_text(magnitude);
+  return std::signbit(x) ? '-' + text : text;
+}
+
+reply double_reply(double x) {
+  return {reply::kind::real, 0, double_text(x), {}};
+}
 
 std::optional<double> to_score(const std::string& text) {
   char* end = nullptr;

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/values/reply.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +14,12 @@ inline constexpr size_t score_bytes = 8;
 
 /// The whole text as a double. Accepts infinities, but not NaN or overflow.
 std::optional<double> to_score(const std::string& text);
+
+/// A double as Redis 7.2 writes it: with the fewest digits that parse to the
+/// same number, and without an exponent if it is a whole number up to 2^62.
+std::string double_text(double x);
+/// A reply of the kind `real` with that text.
+reply double_reply(double x);
 
 /// The IEEE 754 bits, big-endian.
 std::string encode_score(double score);

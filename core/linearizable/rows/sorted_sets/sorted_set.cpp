@@ -174,7 +174,7 @@ reply to_reply(std::vector<element> elements, bool with_scores) {
   for (auto& x : elements) {
     items.push_back(reply::bulk(std::move(x.member)));
     if (with_scores)
-      items.push_back(reply::real(x.score));
+      items.push_back(double_reply(x.score));
   }
   return with_scores ? reply::pairs(std::move(items))
                      : reply::array(std::move(items));

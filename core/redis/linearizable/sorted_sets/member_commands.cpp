@@ -83,7 +83,7 @@ reply add_members(database& db, const command_line& line, add_options how) {
         continue;
       set.put(member, score, old);
       if (how.incr)
-        return reply::real(score);
+        return double_reply(score);
       if (!old || (how.ch && score != *old))
         ++count;
     }
@@ -114,7 +114,7 @@ reply zcard(database& db, const command_line& line) {
 
 reply score_reply(sorted_set& set, std::string_view member) {
   auto score = set.score_of(member);
-  return score ? reply::real(*score) : reply{};
+  return score ? double_reply(*score) : reply{};
 }
 
 reply zscore(database& db, const command_line& line) {
@@ -145,7 +145,7 @@ reply zrank(database& db, const command_line& line) {
       return with_score ? reply::null_array() : reply{};
     auto rank = set.rank(*score, line[2]);
     auto result = count_reply(Reverse ? set.size() - 1 - rank : rank);
-    return with_score ? reply::array({result, reply::real(*score)}) : result;
+    return with_score ? reply::array({result, double_reply(*score)}) : result;
   });
 }
 
@@ -155,7 +155,7 @@ void decode_scores(database& db, std::vector<reply>& items, reply::kind kind) {
     auto score = decode_score(items[i].text);
     if (!score)
       return db.fail_damaged();
-    items[i] = reply::real(*score);
+    items[i] = double_reply(*score);
     items[i].what = kind;
   }
 }

@@ -159,6 +159,21 @@ CAF_TEST(negative zero is stored as zero) {
   CAF_CHECK_EQUAL(call({"zrank", "z", "b"}).number, 1);
 }
 
+CAF_TEST(a score has the fewest digits that keep its value) {
+  // Redis 7.2 replies with each of these texts for that score.
+  for (std::string text :
+       {"0.1", "-2.75", "100", "0.000001", "1e-7", "0.0012345678",
+        "1.2345678e-4", "4012.675735977006", "2.5021087868519956e+6",
+        "12345.678901", "1000000000000000", "4611686018427387904", "1e+19",
+        "12345678901234567000", "1.7976931348623157e+308", "5e-324", "inf",
+        "-inf"}) {
+    call({"zadd", "z", text, "a"});
+    CAF_CHECK_EQUAL(call({"zscore", "z", "a"}).text, text);
+  }
+  CAF_CHECK_EQUAL(sorted_sets::double_text(-0.0), "-0");
+  CAF_CHECK_EQUAL(sorted_sets::double_text(-std::nan("")), "nan");
+}
+
 CAF_TEST(items can be copied in repeated parts) {
   fill("z", 500, long_prefix, -3);
   auto db = open_database();
