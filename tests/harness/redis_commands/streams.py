@@ -2,6 +2,9 @@
 
 IDs are explicit, or follow one that is ahead of the clock. An idle time is either near zero or
 far above LONG_IDLE, so that no reply depends on the speed of the test.
+
+Redis 7.0 computes the lag of a group differently, and creates no consumer for a read or claim that
+finds nothing. covey follows Redis 7.2, so `normalize` hides both, and core.streams checks them.
 """
 
 from collections.abc import Callable
@@ -80,6 +83,16 @@ def fill(a: Author, key: str) -> list[Line]:
     return [["DEL", key], *entries, group, *reads]
 
 
+def set_id(a: Author, key: str, last_id: str) -> Line:
+    counters = [*a.maybe(["ENTRIESADDED", a.one(*COUNTS, "90")]), *a.maybe(["MAXDELETEDID", "4"])]
+    return ["XSETID", key, last_id, *counters]
+
+
+def fill_and_set_id(a: Author, key: str) -> list[Line]:
+    """The stream is new, because only Redis 7.0 accepts an ID below that of a deleted entry."""
+    return [*fill(a, key), set_id(a, key, a.one("13", entry_id(a))), ["XINFO", "STREAM", key]]
+
+
 def automatic_ids(key: str) -> list[Line]:
     ahead = ["XADD", key, f"99999999999999-{int(MAX) - 1}", "f", "v"]
     return [["DEL", key], ahead, *[["XADD", key, "*", "f", "v"]] * 2, ["DEL", key]]
@@ -131,7 +144,6 @@ def single_command(a: Author) -> Line:
     interval = [bound(a, "-"), bound(a, "+")]
     idle = a.one(*IDLE_TIMES)
     pending = [*a.maybe([], ["IDLE", idle]), *interval, a.one(*COUNTS), *a.maybe([consumer])]
-    counters = [*a.maybe(["ENTRIESADDED", a.one(*COUNTS, "90")]), *a.maybe(["MAXDELETEDID", "4"])]
     claim = [key, group, consumer, idle]
     all_of: list[Callable[[], Line]] = [
         lambda: add(a, key),
@@ -139,7 +151,7 @@ def single_command(a: Author) -> Line:
         lambda: ["XREVRANGE", key, *interval[::-1], *count(a)],
         lambda: a.one(["XLEN", key], ["TYPE", key], ["OBJECT", "ENCODING", key], ["EXISTS", key]),
         lambda: a.one(["XDEL", key, *ids(a)], ["XTRIM", key, *exact_trim(a)]),
-        lambda: ["XSETID", key, a.one("13", entry_id(a)), *counters],
+        lambda: set_id(a, key, a.one("x", "x", "x", f"{MAX}-{MAX}")),
         lambda: any_read(a, []),
         lambda: any_read(a, []),
         lambda: group_command(a, key, group),
@@ -167,6 +179,7 @@ def command(a: Author) -> Line | list[Line]:
         (85, lambda: single_command(a)),
         (6, lambda: damaged_command(a)),
         (2.5, lambda: fill(a, key)),
+        (1, lambda: fill_and_set_id(a, key)),
         (1, lambda: approximate_trim(a, key)),
         (0.3, lambda: automatic_ids(key)),
         (0.2, lambda: any_read(a, ["BLOCK", "1"])),
@@ -183,6 +196,10 @@ def is_large(number: str) -> bool:
     return int(number[1:]) > LONG_IDLE
 
 
+def has_pending(consumer: list[Any]) -> bool:
+    return consumer[consumer.index(b"pending") + 1] not in (":0", [])
+
+
 def without_times(reply: Any) -> Any:
     """For XINFO, whose lists of pending entries end with a time and a count."""
     if not isinstance(reply, list):
@@ -195,6 +212,11 @@ def without_times(reply: Any) -> Any:
     for i, (name, value) in enumerate(zip(reply, reply[1:])):
         if name in (b"radix-tree-keys", b"radix-tree-nodes", b"seen-time", b"idle"):
             result[i + 1] = value[0]
+        elif name in (b"entries-read", b"lag"):
+            result[i + 1] = None
+        elif name == b"consumers":
+            is_listed = isinstance(value, list)
+            result[i + 1] = [x for x in result[i + 1] if has_pending(x)] if is_listed else None
         elif name == b"pending" and isinstance(value, list):
             result[i + 1] = [[*x[:-2], is_large(x[-2]) or x[-2], x[-1]] for x in value]
     return result
@@ -204,6 +226,10 @@ def normalize(words: Line, reply: Any) -> Any:
     if words[0] == "XTRIM" and words[2:3] in (["MAXLEN"], ["minid"]) and reply[0] == ":":
         # The two commands of `approximate_trim`.
         return ":" if "~" in words or len(words) == 4 else reply
+    if words[1:2] == ["CREATECONSUMER"] and reply in (":0", ":1"):
+        return ":"
+    if isinstance(reply, str) and reply.startswith("-ERR Unbalanced"):
+        return "unbalanced"
     if not isinstance(reply, list):
         # In an error, Redis ends a name at its first zero byte.
         return reply.replace("\0", "") if isinstance(reply, str) else reply
@@ -211,4 +237,6 @@ def normalize(words: Line, reply: Any) -> Any:
         return "help"
     if words[0] == "XPENDING" and len(words) > 3:
         return [[*x[:2], is_large(x[2]), x[3]] for x in reply]
+    if words[:2] == ["XINFO", "CONSUMERS"]:
+        reply = [x for x in reply if has_pending(x)]
     return without_times(reply) if words[0] == "XINFO" else reply

@@ -51,19 +51,28 @@ class BlockingStreamsTest(BlockingCase):
         self.assertEqual(third.read(), entries("jobs", "1-0"))
 
     def test_consumers_stop_waiting_when_their_group_or_stream_is_deleted(self) -> None:
-        no_group = "-NOGROUP the consumer group this client was blocked on no longer exists"
-        no_stream = "-UNBLOCKED the stream key no longer exists"
+        no_group = "-NOGROUP No such key 'doomed' or consumer group 'g'"
+        no_group += " in XREADGROUP with GROUP option"
+        wrong_type = "-WRONGTYPE Operation against a key holding the wrong kind of value"
         client, wait = self.client(), "XREADGROUP GROUP g c BLOCK 0 STREAMS doomed >"
         for command, error in [
             ("XGROUP DESTROY doomed g", no_group),
-            ("DEL doomed", no_stream),
-            ("FLUSHDB", no_stream),
-            ("SET doomed text", no_stream),
+            ("DEL doomed", no_group),
+            ("FLUSHDB", no_group),
+            ("SET doomed text", wrong_type),
         ]:
             client.xgroup_create("doomed", "g", "$", mkstream=True)
             consumers = [self.block("n1", wait) for _ in range(2)]
             client.execute_command(*command.split())
             self.assertEqual([x.read() for x in consumers], [error] * 2)
+
+    def test_a_consumer_exists_while_it_waits_for_its_first_entry(self) -> None:
+        client = self.client()
+        client.xgroup_create("quiet", "g", "$", mkstream=True)
+        consumer = self.block("n1", "XREADGROUP GROUP g c BLOCK 0 STREAMS quiet >")
+        self.assertEqual(len(client.xinfo_consumers("quiet", "g")), 1)
+        self.add("quiet", "1-0")
+        self.assertEqual(consumer.read(), entries("quiet", "1-0"))
 
     def test_a_script_does_not_wait(self) -> None:
         script = "return redis.call('xread', 'block', 0, 'streams', 'none', '$')"

@@ -70,18 +70,27 @@ bool consumer_group::destroy(stream& owner, std::string_view name) {
   return true;
 }
 
-void consumer_group::advance(entry_id id) {
-  if (state.entries_read && !stream_.has_gap_from(id))
-    ++*state.entries_read;
-  else if (stream_.state.entries_added != 0)
-    state.entries_read = stream_.entries_up_to(id);
-  state.last_delivered_id = id;
+void consumer_group::advance(const std::vector<entry_id>& ids) {
+  // A trim may have deleted entries that the group has never read.
+  if (!ids.empty() && state.entries_read && ids.front() == stream_.id_at(0))
+    state.entries_read.reset();
+  for (auto id : ids) {
+    if (state.entries_read && !stream_.has_gap_from(state.last_delivered_id))
+      ++*state.entries_read;
+    else if (stream_.state.entries_added != 0)
+      state.entries_read = stream_.entries_up_to(id);
+    state.last_delivered_id = id;
+  }
 }
 
 std::optional<uint64_t> consumer_group::lag() {
   auto added = stream_.state.entries_added;
+  if (added == 0 || stream_.length() == 0)
+    return 0;
+  if (stream_.is_whole_after(state.last_delivered_id))
+    return stream_.length();
   auto read = state.entries_read;
-  if (added == 0 || !read || stream_.has_gap_from(state.last_delivered_id))
+  if (!read || stream_.has_gap_from(state.last_delivered_id))
     read = stream_.entries_up_to(state.last_delivered_id);
   return read ? std::optional{added - *read} : std::nullopt;
 }
@@ -108,6 +117,7 @@ uint64_t consumer_group::see_consumer(std::string_view name, uint64_t now_ms) {
   if (!number) {
     number = ++last_number_;
     consumers_.insert(name, *number);
+    has_new_consumer_ = true;
   }
   db_.put_row(rows_of_consumer(*number), with_number({}, now_ms).append(name));
   return *number;

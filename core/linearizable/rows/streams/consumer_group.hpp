@@ -47,8 +47,8 @@ public:
   /// Returns false if there is no such group.
   static bool destroy(stream& owner, std::string_view name);
 
-  /// Moves the group's position to `id`, the next entry.
-  void advance(entry_id id);
+  /// Moves the group's position past `ids`, which are the next entries.
+  void advance(const std::vector<entry_id>& ids);
   /// The number of entries that are yet to be delivered, if it is known.
   std::optional<uint64_t> lag();
 
@@ -58,6 +58,10 @@ public:
   consumer_state consumer(uint64_t number);
   /// Creates the consumer if it is missing, and returns its number.
   uint64_t see_consumer(std::string_view name, uint64_t now_ms);
+  /// Whether `see_consumer` has created one.
+  bool has_new_consumer() const {
+    return has_new_consumer_;
+  }
   /// Returns the number of pending entries that it had, if it existed.
   std::optional<uint64_t> remove_consumer(std::string_view name);
 
@@ -93,6 +97,7 @@ private:
   /// Part of the prefix of the group's index of pending entries.
   uint64_t pending_number_ = 0;
   name_index consumers_;
+  bool has_new_consumer_ = false;
   std::map<uint64_t, ranked_index> pending_;
 };
 

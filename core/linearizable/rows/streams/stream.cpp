@@ -188,8 +188,11 @@ void stream::move_entries(uint64_t first) {
 
 bool stream::has_gap_from(entry_id id) {
   auto deleted = state.max_deleted_id;
-  return length() > 0 && deleted != min_id && !(deleted < id)
-         && !(deleted < id_at(0));
+  return length() > 0 && deleted != min_id && !(deleted < id);
+}
+
+bool stream::is_whole_after(entry_id id) {
+  return length() > 0 && std::max(id, state.max_deleted_id) < id_at(0);
 }
 
 std::optional<uint64_t> stream::entries_up_to(entry_id id) {
@@ -197,7 +200,11 @@ std::optional<uint64_t> stream::entries_up_to(entry_id id) {
     return 0;
   if (state.last_id < id)
     return std::nullopt;
-  if (length() == 0 || id == state.last_id)
+  if (length() == 0)
+    return state.entries_added;
+  if (id != min_id && id < state.max_deleted_id)
+    return std::nullopt;
+  if (id == state.last_id)
     return state.entries_added;
   auto first = id_at(0);
   if (first < id || has_gap_from(first))

@@ -57,6 +57,9 @@ public:
 
   /// Whether XDEL may have left a gap at or after `id`.
   bool has_gap_from(entry_id id);
+  /// Whether there are entries, all follow `id`, and XDEL has left no gap
+  /// between them.
+  bool is_whole_after(entry_id id);
   /// The number of entries ever added up to `id`, if the counters tell it.
   std::optional<uint64_t> entries_up_to(entry_id id);
 

@@ -273,6 +273,9 @@ reply xsetid(database& db, const command_line& line) {
   stream_key key{db, line[1]};
   if (!key.has_stream())
     return key.wrong_type_or(reply::error("ERR no such key"));
+  if (options.last_id < key->state.max_deleted_id)
+    return reply::error("ERR The ID specified in XSETID is smaller than "
+                        "current max_deleted_entry_id");
   if (!key->ids_in(ids_after(options.last_id), 1).empty())
     return reply::error("ERR The ID specified in XSETID is smaller than the "
                         "target stream top item");

@@ -141,7 +141,7 @@ reply consumers_info(database& db, const command_line& line) {
     return key.has_stream() ? no_such_group(line) : missing_stream(key);
   return describe_all(db, group->consumers(), [&](uint64_t number, reply& out) {
     add_field(out, "pending", count_reply(group->pending_count(number)));
-    // A read that finds nothing is not recorded, so both are the same.
+    // The time of a read that finds nothing is not stored, so both are equal.
     auto idle = count_reply(idle_ms(db, group->consumer(number).seen_ms));
     add_field(out, "idle", idle);
     add_field(out, "inactive", idle);

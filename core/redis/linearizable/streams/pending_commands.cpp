@@ -240,7 +240,8 @@ reply xclaim(database& db, const command_line& line) {
     else if (x ? claimed.is_due(*x) : options.forces && key->find(id))
       claimed.take(x.value_or(pending_entry{id}));
   }
-  if (has_changed || !claimed.taken.empty())
+  if (!claimed.taken.empty() || key.add_idle_consumer(options.consumer)
+      || has_changed)
     key.store();
   return reply::array(std::move(claimed.taken));
 }
@@ -296,7 +297,8 @@ reply xautoclaim(database& db, const command_line& line) {
     --count;
     return true;
   });
-  if (!dropped.empty() || !claimed.taken.empty())
+  if (!claimed.taken.empty() || key.add_idle_consumer(options.consumer)
+      || !dropped.empty())
     key.store();
   auto result = reply::array({to_reply(cursor)});
   result.items.push_back(reply::array(std::move(claimed.taken)));

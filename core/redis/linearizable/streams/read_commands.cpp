@@ -14,8 +14,6 @@ constexpr uint64_t max_entries_per_read = 10'000;
 constexpr size_t max_bytes_per_read = 4 << 20;
 /// More streams than this share the limits of so many.
 constexpr size_t max_full_reads = 4;
-/// Without COUNT, as in Redis.
-constexpr uint64_t max_entries_after_waiting = 1000;
 
 /// The hidden commands that a blocked client retries.
 constexpr std::string_view blocked_xread = "xread|blocked";
@@ -43,6 +41,13 @@ reply only_for_groups(const std::string& option) {
                         "XREAD instead.");
 }
 
+reply unbalanced_streams(bool in_group) {
+  return reply::error(std::string{"ERR Unbalanced '"}
+                      + (in_group ? "xreadgroup" : "xread")
+                      + "' list of streams: for each stream key an ID or '"
+                      + (in_group ? '>' : '$') + "' must be specified.");
+}
+
 /// Moves `i` to the last word of the option.
 reply parse_read_option(const command_line& line, size_t& i,
                         read_options& out) {
@@ -61,8 +66,7 @@ reply parse_read_option(const command_line& line, size_t& i,
     out.count = static_cast<uint64_t>(std::max<int64_t>(*count, 0));
   } else if (option == "streams" && values > 0) {
     if (values % 2 != 0)
-      return reply::error("ERR Unbalanced XREAD list of streams: for each "
-                          "stream key an ID or '$' must be specified.");
+      return unbalanced_streams(out.in_group);
     out.first_key = i + 1;
     out.key_count = values / 2;
     i += values;
@@ -90,7 +94,7 @@ reply parse_read_options(const command_line& line, read_options& out) {
   if (out.in_group && !out.group)
     return reply::error("ERR Missing GROUP option for XREADGROUP");
   if (out.count == 0)
-    out.count = out.has_waited ? max_entries_after_waiting : UINT64_MAX;
+    out.count = UINT64_MAX;
   auto share = [shares = std::max(out.key_count, max_full_reads)](size_t x) {
     return std::max<size_t>(x * max_full_reads / shares, 1);
   };
@@ -140,14 +144,9 @@ reply check_group(stream_key& key, const std::string& name,
                   const read_options& options) {
   if (key.has_stream() && key->groups().find(*options.group))
     return {};
-  if (!options.has_waited)
-    return key.wrong_type_or(reply::error(
-      "NOGROUP No such key '" + name + "' or consumer group '"
-      + std::string{*options.group} + "' in XREADGROUP with GROUP option"));
-  return reply::error(key.has_stream()
-                        ? "NOGROUP the consumer group this client was blocked "
-                          "on no longer exists"
-                        : "UNBLOCKED the stream key no longer exists");
+  return key.wrong_type_or(reply::error(
+    "NOGROUP No such key '" + name + "' or consumer group '"
+    + std::string{*options.group} + "' in XREADGROUP with GROUP option"));
 }
 
 /// Shortens `ids` to the entries that the reply holds.
@@ -191,18 +190,21 @@ reply deliver_new(stream_key& key, consumer_group& group,
                   const read_options& options) {
   auto ids
     = key->ids_in(ids_after(group.state.last_delivered_id), options.count);
-  if (ids.empty())
+  if (ids.empty()) {
+    // A retry must not bring back a consumer that was deleted while it waited.
+    if (!options.has_waited && key.add_idle_consumer(options.consumer))
+      key.store();
     return {};
+  }
   auto result = read_entries(*key, ids, options);
   if (!ids.empty())
     note_group_take(key, ids.back(), options);
   auto now_ms = key->db().context().now_ms;
   auto consumer = group.see_consumer(options.consumer, now_ms);
-  for (auto id : ids) {
-    group.advance(id);
-    if (options.tracks_pending)
+  group.advance(ids);
+  if (options.tracks_pending)
+    for (auto id : ids)
       group.put_pending({id, consumer, key->db().context().latest_ms(), 1});
-  }
   key.store();
   return result;
 }

@@ -25,10 +25,25 @@ reply stream_key::wrong_type_or(reply otherwise) const {
   return has_wrong_type() ? reply::error(wrong_kind) : std::move(otherwise);
 }
 
+bool stream_key::add_idle_consumer(std::string_view name) {
+  const auto& context = db_.context();
+  if (context.disk_full || context.is_far_over_quota || context.read_only
+      || group_->consumers().find(name))
+    return false;
+  group_->see_consumer(name, context.now_ms);
+  return true;
+}
+
 void stream_key::store() {
   if (group_)
     group_->save();
+  auto& changes = db_.notes().changes.items();
+  auto earlier = changes.size();
   db_.store(name_, stream_->save(), old_);
+  // The last change may instead say that there were too many to record.
+  if (group_ && group_->has_new_consumer() && changes.size() > earlier
+      && changes.back().label.empty())
+    changes.back().label = "txgroup-createconsumer";
 }
 
 reply run_subcommand(std::string_view command,

@@ -41,6 +41,11 @@ public:
   consumer_group* open_group(std::string_view name);
   /// WRONGTYPE if the key has another type, else `otherwise`.
   reply wrong_type_or(reply otherwise) const;
+  /// For a read or claim that has found nothing: creates the consumer in the
+  /// open group, unless it exists or the keyspace has no room for it. Returns
+  /// true if the caller must `store`. An existing consumer is left as it is, so
+  /// that polling an idle stream costs no write.
+  bool add_idle_consumer(std::string_view name);
   /// Writes all changes and the head, which wakes blocked clients.
   void store();
 

@@ -92,6 +92,22 @@ struct fixture : test::executor_fixture {
     return run(restore_request{"copy", std::move(part), 0, true, "origin"})
       .status;
   }
+  /// The `entries-read` and `lag` of the first group of "s".
+  std::string progress() {
+    auto fields = send("xinfo groups s").items.at(0).items;
+    return text_of(fields.at(9)) + ' ' + text_of(fields.at(11));
+  }
+  /// Runs a command without keeping its changes, and returns its notifications.
+  std::string events_of(const std::string& text) {
+    std::string result;
+    context.records_changes = true;
+    rows_touched([&](database& db) {
+      test::call_on_rows(db, words_of(text));
+      for (const auto& x : db.notes().changes.items())
+        result += x.label;
+    });
+    return result;
+  }
   size_t element_rows() {
     commit();
     finish_chores();
@@ -133,6 +149,71 @@ CAF_TEST(idle times follow the clock and are never negative) {
   context.now_ms -= 100;
   CAF_CHECK_EQUAL(say("xpending s g - + 1"), "((1-0 c 0 1))");
   CAF_CHECK_EQUAL(say("xautoclaim s g a 1 0"), "(0-0 () ())");
+}
+
+CAF_TEST(a read or claim that finds nothing creates its consumer once) {
+  send("xgroup create s g $ mkstream");
+  for (const auto* text : {"xreadgroup group g a streams s >",
+                           "xclaim s g b 0 1", "xautoclaim s g c 0 0"}) {
+    CAF_CHECK_EQUAL(events_of(text), "txgroup-createconsumer");
+    send(text);
+    CAF_CHECK_EQUAL(events_of(text), "");
+  }
+  CAF_CHECK_EQUAL(send("xinfo consumers s g").items.size(), 3U);
+  context.disk_full = true;
+  CAF_CHECK_EQUAL(say("xreadgroup group g d streams s >"), "nil");
+}
+
+CAF_TEST(a retry after waiting replies as the first attempt would) {
+  const std::string retry = "xreadgroup|blocked group g a block 0 streams s >";
+  CAF_CHECK_EQUAL(say(retry), "NOGROUP No such key 's' or consumer group 'g' "
+                              "in XREADGROUP with GROUP option");
+  send("set s text");
+  CAF_CHECK_EQUAL(say(retry).substr(0, 9), "WRONGTYPE");
+  send("del s");
+  send("xgroup create s g $ mkstream");
+  CAF_CHECK_EQUAL(events_of(retry), "");
+  fill(1, 1001);
+  CAF_CHECK_EQUAL(send(retry).items.at(1).items.size(), 1001U);
+}
+
+CAF_TEST(the lag leaves out unread entries that a trim has deleted) {
+  fill(1, 5);
+  send("xgroup create s g 0");
+  send("xreadgroup group g a count 1 streams s >");
+  CAF_CHECK_EQUAL(progress(), "1 4");
+  send("xtrim s maxlen 2");
+  CAF_CHECK_EQUAL(progress(), "1 2");
+  send("xreadgroup group g a count 1 streams s >");
+  CAF_CHECK_EQUAL(progress(), "4 1");
+  fill(6, 1);
+  send("xtrim s maxlen 0");
+  CAF_CHECK_EQUAL(progress(), "4 0");
+}
+
+CAF_TEST(the lag is unknown until the group has passed a deleted entry) {
+  fill(1, 4);
+  send("xgroup create s g 0");
+  send("xreadgroup group g a count 1 streams s >");
+  send("xdel s 2");
+  CAF_CHECK_EQUAL(progress(), "1 nil");
+  send("xreadgroup group g a streams s >");
+  CAF_CHECK_EQUAL(progress(), "4 0");
+}
+
+CAF_TEST(the last ID cannot be set below a deleted entry) {
+  fill(1, 3);
+  send("xdel s 2 3");
+  CAF_CHECK_EQUAL(say("xsetid s 2"),
+                  "ERR The ID specified in XSETID is "
+                  "smaller than current max_deleted_entry_id");
+  CAF_CHECK_EQUAL(say("xsetid s 3"), "OK");
+}
+
+CAF_TEST(the error for a missing ID names the command) {
+  CAF_CHECK_EQUAL(say("xreadgroup group g a streams s t >"),
+                  "ERR Unbalanced 'xreadgroup' list of streams: for each "
+                  "stream key an ID or '>' must be specified.");
 }
 
 CAF_TEST(a command on one entry of a long stream touches few rows) {
