@@ -1,11 +1,13 @@
 // HEXPIRE, HTTL, HPERSIST and their variants, HGETEX, HSETEX and HGETDEL. Where
-// Redis and Valkey differ in replies, these follow Valkey 9.
+// Redis and Valkey differ in replies, these follow Valkey 9, except in the
+// latest time and in the rounding to seconds.
 
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/expiry_conditions.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
+#include "covey/core/redis/rdb/payload.hpp"
 
 #include <algorithm>
 
@@ -65,12 +67,17 @@ struct given_time {
     if (!number)
       return reply::error(not_an_integer);
     is_relative = unit.size() == 2;
+    // An import sends this unit. It postpones all times by 3,000 years until it
+    // ends, and its source may be Valkey, which has no limit.
+    auto is_exempt = unit == "pxat";
     int64_t end = 0;
     auto start
       = static_cast<int64_t>(is_relative ? db.context().latest_ms() : 0);
     if (*number < 0
         || __builtin_mul_overflow(*number, unit.front() == 'e' ? 1000 : 1, &ms)
-        || __builtin_add_overflow(ms, start, &end))
+        || __builtin_add_overflow(ms, start, &end)
+        || (static_cast<uint64_t>(end) > rdb::max_field_expiry_ms
+            && !is_exempt))
       return reply::error("ERR invalid expire time in '" + lower(line[0])
                           + "' command");
     return {};
@@ -214,9 +221,10 @@ reply httl(database& db, const command_line& line) {
       if (!x || x->expires_at_ms == 0)
         return reply::integer(x ? has_no_expiry : no_such_field);
       auto ms = x->expires_at_ms;
-      ms -= IsRelative ? std::min(ms, hash.latest_ms()) : 0;
+      // A field that has not expired never reports 0.
+      ms -= IsRelative ? std::min(ms - 1, hash.latest_ms()) : 0;
       return reply::integer(
-        static_cast<int64_t>(InSeconds ? (ms + 500) / 1000 : ms));
+        static_cast<int64_t>(InSeconds ? (ms + 999) / 1000 : ms));
     });
 }
 

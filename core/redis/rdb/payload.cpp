@@ -38,6 +38,10 @@ void append_length(std::string& bytes, uint64_t x) {
 /// Writes each type in its simplest encoding, which Redis converts.
 class payload_writer {
 public:
+  /// A field that expires after `latest_field_ms` is written with that time.
+  explicit payload_writer(uint64_t latest_field_ms = UINT64_MAX)
+    : latest_field_ms_(latest_field_ms) {}
+
   /// The type, followed by the value.
   std::string write(const std::string& packed_value);
 
@@ -74,6 +78,7 @@ private:
   void stream_node(item_range entries);
   void stream_group(const item& group);
 
+  uint64_t latest_field_ms_;
   collection_items items_;
   std::string out_;
 };
@@ -106,7 +111,7 @@ void payload_writer::elements(value_kind kind) {
 }
 
 void payload_writer::expiring_hash() {
-  auto earliest_ms = UINT64_MAX;
+  auto earliest_ms = latest_field_ms_;
   for (const auto& x : items_)
     if (auto ms = decode_hash_value(x.second).expires_at_ms; ms != 0)
       earliest_ms = std::min(earliest_ms, ms);
@@ -115,7 +120,7 @@ void payload_writer::expiring_hash() {
   length(items_.size());
   for (const auto& [field, stored] : items_) {
     auto [bytes, ms] = decode_hash_value(stored);
-    length(ms != 0 ? ms - earliest_ms + 1 : 0);
+    length(ms != 0 ? std::min(ms, latest_field_ms_) - earliest_ms + 1 : 0);
     string(field);
     string(bytes);
   }
@@ -324,7 +329,7 @@ std::string key_record(std::string_view key, const std::string& packed_value,
     append_little_endian(result, std::min<uint64_t>(expires_at_ms, INT64_MAX),
                          8);
   }
-  auto value = payload_writer{}.write(packed_value);
+  auto value = payload_writer{max_field_expiry_ms}.write(packed_value);
   result += value.front();
   append_length(result, key.size());
   return result.append(key).append(value, 1);

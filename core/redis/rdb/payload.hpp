@@ -11,6 +11,10 @@
 
 namespace covey::core::rdb {
 
+/// The latest time that Redis accepts for the expiry of a hash field, which is
+/// in the year 4199.
+inline constexpr uint64_t max_field_expiry_ms = (uint64_t{1} << 46) - 1;
+
 /// Redis 7.0 and later accept the result. So does Redis 6, except for a stream.
 /// A hash with expiring fields needs Redis 7.4.
 std::string encode_payload(const std::string& packed_value);
@@ -19,7 +23,8 @@ std::string encode_payload(const std::string& packed_value);
 std::string file_header();
 /// The record that puts the following keys into `database`.
 std::string database_record(uint64_t database);
-/// An `expires_at_ms` of 0 means never.
+/// An `expires_at_ms` of 0 means never. The times of hash fields are limited to
+/// `max_field_expiry_ms`, because Redis refuses a whole file for one far time.
 std::string key_record(std::string_view key, const std::string& packed_value,
                        uint64_t expires_at_ms);
 std::string library_record(std::string_view source);

@@ -59,6 +59,30 @@ CAF_TEST(the stored form of a value is fixed) {
   CAF_CHECK_EQUAL(first_number({"httl", "h", "fields", "1", "f"}), -1);
 }
 
+CAF_TEST(seconds are rounded up so that a live field never reports zero) {
+  fill(0, 1, context.now_ms + 1001);
+  CAF_CHECK_EQUAL(first_number({"httl", "h", "fields", "1", "0"}), 2);
+  CAF_CHECK_EQUAL(first_number({"hexpiretime", "h", "fields", "1", "0"}), 1002);
+  context.now_ms += 1000;
+  context.clock_doubt_ms = 5;
+  CAF_CHECK_EQUAL(first_number({"httl", "h", "fields", "1", "0"}), 1);
+  CAF_CHECK_EQUAL(first_number({"hpttl", "h", "fields", "1", "0"}), 1);
+}
+
+CAF_TEST(
+  a time beyond the limit of Redis is refused except in the unit of imports) {
+  fill(0, 1, context.now_ms + 10);
+  auto expire = [this](const char* command, const char* time) {
+    return call({command, "h", time, "fields", "1", "0"});
+  };
+  CAF_CHECK_EQUAL(expire("hexpire", "9999999999999").text,
+                  "ERR invalid expire time in 'hexpire' command");
+  CAF_CHECK(expire("hpexpire", "70368744177663").is_error());
+  CAF_CHECK(expire("hexpireat", "70368744178").is_error());
+  CAF_CHECK(!expire("hexpireat", "70368744177").is_error());
+  CAF_CHECK(!expire("hpexpireat", "199999999999999").is_error());
+}
+
 CAF_TEST(a command deletes few of many expired fields and hides the rest) {
   fill(0, 5000, context.now_ms + 10);
   fill(5000, 100, context.now_ms + 20);

@@ -7,6 +7,7 @@
 #include "covey/core/redis/rdb/encoding.hpp"
 #include "covey/core/redis/rdb/file_reader.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
+#include "covey/core/values/hash_value.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -176,6 +177,18 @@ CAF_TEST(what cannot be imported is named and the rest is read) {
     "module type 'ReJSON-RL', and covey has no modules;b: it has a string of "
     "4294967295 bytes, which is above any limits.value-bytes;e: it has no "
     "elements;0:s@0#0;");
+}
+
+CAF_TEST(a file has no time of a field that Redis would refuse) {
+  auto hash_with = [](uint64_t expires_at_ms) {
+    return encode_items({{"far", encode(hash_value{"v", expires_at_ms})},
+                         {"near", encode(hash_value{"v", 5})}},
+                        value_kind::hash);
+  };
+  auto record = rdb::key_record("k", hash_with(INT64_MAX), 0);
+  auto without_key = record.erase(1, 2);
+  auto found = rdb::decode_payload(with_checksum(without_key + "\x0c\x00"s), 9);
+  CAF_CHECK_EQUAL(found.packed_value, hash_with(rdb::max_field_expiry_ms));
 }
 
 CAF_TEST(declared sizes are not trusted) {
