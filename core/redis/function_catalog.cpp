@@ -1,8 +1,8 @@
 #include "covey/core/redis/function_catalog.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/base/parsing.hpp"
 #include "covey/core/base/text.hpp"
+#include "covey/core/redis/resp_parser.hpp"
 
 #include <algorithm>
 
@@ -34,20 +34,21 @@ bool is_library_name(std::string_view x) {
 }
 
 reply read_library_header(function_library& x) {
-  constexpr std::string_view spaces = " \t\r";
   std::string_view source = x.source;
   if (source.substr(0, 2) != "#!")
     return library_error("Missing library metadata");
   auto end = source.find('\n');
-  if (end == std::string_view::npos)
+  std::string header{source.substr(0, end)};
+  // `split_line` accepts only a space after a closing quote.
+  std::replace(header.begin(), header.end(), '\t', ' ');
+  std::replace(header.begin(), header.end(), '\r', ' ');
+  std::vector<std::string> words;
+  if (end == std::string_view::npos || !split_line(header, words))
     return library_error("Invalid library metadata");
-  auto rest = source.substr(2, end - 2);
-  auto engine = take_until(rest, spaces);
+  auto engine = words.front().substr(2);
   std::optional<std::string_view> name;
-  while (!rest.empty()) {
-    auto option = take_until(rest, spaces);
-    if (option.empty())
-      continue;
+  for (size_t i = 1; i < words.size(); ++i) {
+    std::string_view option = words[i];
     if (lower(option.substr(0, 5)) != "name=")
       return library_error("Invalid metadata value given: ", option);
     if (name)

@@ -145,6 +145,10 @@ resp_parser::outcome resp_parser::fail(const char* why) {
   return outcome::error;
 }
 
+resp_parser::outcome resp_parser::fail_at_type(char found) {
+  return fail((std::string{"expected '$', got '"} + found + '\'').c_str());
+}
+
 resp_parser::outcome resp_parser::inline_command(std::string_view& in) {
   auto end = in.substr(0, max_line).find('\n');
   if (end == std::string_view::npos)
@@ -231,7 +235,7 @@ resp_parser::outcome resp_parser::parse(std::string_view& in) {
   while (!in.empty()) {
     if (size_ < 0 && skipped_ == 0) {
       if (in.front() != '$')
-        return fail("expected '$'");
+        return fail_at_type(in.front());
       auto found = read_number(in, '$', size_);
       if (found == number_line::more)
         return outcome::more;

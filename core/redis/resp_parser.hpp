@@ -65,6 +65,8 @@ private:
   bool skip(std::string_view& in);
   outcome end_of_command();
   outcome fail(const char* why);
+  /// For an argument that begins with `found` instead of a dollar sign.
+  outcome fail_at_type(char found);
 
   limits limits_;
   /// The arguments that have been read.

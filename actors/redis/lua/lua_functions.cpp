@@ -43,10 +43,16 @@ void unpack_named_arguments(lua_State* lua) {
     lua_rawget(lua, 1);
   }
   lua_remove(lua, 1);
-  if (lua_isstring(lua, name_part) == 0)
+  if (!lua_isnil(lua, name_part) && lua_isstring(lua, name_part) == 0)
+    refuse_function(lua, "function_name argument given to "
+                         "redis.register_function must be a string");
+  if (!lua_isnil(lua, callback_part) && !lua_isfunction(lua, callback_part))
+    refuse_function(lua, "callback argument given to redis.register_function "
+                         "must be a function");
+  if (lua_isnil(lua, name_part))
     refuse_function(
       lua, "redis.register_function must get a function name argument");
-  if (!lua_isfunction(lua, callback_part))
+  if (lua_isnil(lua, callback_part))
     refuse_function(lua,
                     "redis.register_function must get a callback argument");
   if (!lua_isnil(lua, description_part)

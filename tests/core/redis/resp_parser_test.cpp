@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.resp_parser
 
+#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
@@ -56,6 +57,19 @@ std::string error_of(const std::string& text) {
 
 } // namespace
 
+CAF_TEST(the header of a library is split as an inline command is) {
+  auto name_in = [](const std::string& header) {
+    function_library x;
+    x.source = header + "\nreturn";
+    auto error = read_library_header(x);
+    return error.is_error() ? error.text : x.name;
+  };
+  CAF_CHECK_EQUAL(name_in("#!lua name=\"a\"\r"), "a");
+  CAF_CHECK_EQUAL(name_in("#!lua\t'name=b'\t"), "b");
+  CAF_CHECK_EQUAL(name_in("#!lua name=\"a"), "ERR Invalid library metadata");
+  CAF_CHECK_EQUAL(name_in("#!"), "ERR Library name was not given");
+}
+
 CAF_TEST(commands come whole and in pieces) {
   std::string text = "*2\r\n$3\r\nGET\r\n$5\r\na\r\nb\n\r\nPING\r\n\r\n"
                      "*0\r\n*1\r\n$0\r\n\r\nset  k \"a \\x41\\n\" 'b\\'c'\n";
@@ -83,7 +97,8 @@ CAF_TEST(what is no command is refused) {
                   "ERR Protocol error: invalid multibulk length");
   CAF_CHECK_EQUAL(error_of("*x\r\n"),
                   "ERR Protocol error: invalid multibulk length");
-  CAF_CHECK_EQUAL(error_of("*1\r\n:5\r\n"), "ERR Protocol error: expected '$'");
+  CAF_CHECK_EQUAL(error_of("*1\r\n:5\r\n"),
+                  "ERR Protocol error: expected '$', got ':'");
   CAF_CHECK_EQUAL(error_of("*1\r\n$3001\r\n"),
                   "ERR Protocol error: invalid bulk length");
   CAF_CHECK_EQUAL(error_of("*1\r\n$-1\r\n"),

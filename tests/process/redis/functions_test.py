@@ -36,6 +36,7 @@ BAD_LIBRARIES = [
         for arguments in (
             "()", "('f')", "({}, f)", "('f', 1)", "('f-1', f)", "('ADD', f)", "{callback=f}",
             "{function_name='f'}", "{function_name='f', callback=f, x=1}",
+            "{function_name=f, callback=f}", "{function_name='f', callback='x'}",
             "{function_name='f', callback=f, flags={'x'}}",
             "{function_name='f', callback=f, flags=1}",
             "{function_name='f', callback=f, description={}}",
@@ -106,6 +107,11 @@ class FunctionsTest(FunctionsCase):
         both = (without_wording(x.run_pipeline(lines)) for x in (valkey, self.connect("n2")))
         for words, expected, found in zip(lines, *both, strict=True):
             self.assertEqual(found, expected, words)
+
+    def test_a_named_argument_of_the_wrong_type_is_not_reported_as_missing(self) -> None:
+        source = "#!lua name=a\nredis.register_function{function_name='f', callback='x'}"
+        error = self.connect("n1").run(["FUNCTION", "LOAD", source])
+        self.assertIn("callback argument given to redis.register_function must be a", error)
 
     @needs_valkey
     def test_dump_restore_and_export_exchange_libraries_with_valkey(self) -> None:
