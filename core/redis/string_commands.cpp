@@ -212,16 +212,16 @@ reply encoding_of(const std::string& value, value_kind kind) {
   auto all_are = [&items](auto small) {
     return std::all_of(items.begin(), items.end(), small);
   };
-  if (kind == value_kind::hash) {
-    auto fits = items.size() <= 128 && all_are([](const auto& x) {
-                  return std::max(x.first.size(), x.second.size()) <= 64;
-                });
-    return reply::bulk(fits ? "listpack" : "hashtable");
-  }
-  auto fits = items.size() <= 512 && all_are([](const auto& x) {
-                return to_integer(x.first).has_value();
-              });
-  return reply::bulk(fits ? "intset" : "hashtable");
+  auto is_integer = [](const auto& x) {
+    return to_integer(x.first).has_value();
+  };
+  auto is_short = [](const auto& x) {
+    return std::max(x.first.size(), x.second.size()) <= 64;
+  };
+  if (kind == value_kind::set && items.size() <= 512 && all_are(is_integer))
+    return reply::bulk("intset");
+  return reply::bulk(items.size() <= 128 && all_are(is_short) ? "listpack"
+                                                              : "hashtable");
 }
 
 /// OBJECT comes with its part first: see the server.

@@ -179,8 +179,10 @@ reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
   if (!seconds)
     return reply::error("ERR timeout is not a float or out of range");
   auto ms = std::ceil(*seconds * 1000);
-  if (ms < 0 || ms > INT64_MAX)
+  if (ms < 0)
     return reply::error("ERR timeout is negative");
+  if (ms > INT64_MAX)
+    return reply::error("ERR timeout is out of range");
   timeout_ms = static_cast<uint64_t>(ms);
   return {};
 }
@@ -251,8 +253,10 @@ reply object(database& db, const command_line& line) {
     return {};
   if (part != "encoding")
     return object_usage(part);
-  if (head->kind == value_kind::list || head->kind == value_kind::stream)
-    return reply::bulk(head->kind == value_kind::list ? "quicklist" : "stream");
+  if (head->kind == value_kind::stream)
+    return reply::bulk("stream");
+  if (head->kind == value_kind::list)
+    return reply::bulk(head->size <= 128 ? "listpack" : "quicklist");
   if (head->kind == value_kind::sorted_set)
     return reply::bulk(head->size <= 128 ? "listpack" : "skiplist");
   if (head->kind != value_kind::string && head->size >= sampled)

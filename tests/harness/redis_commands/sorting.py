@@ -77,6 +77,8 @@ def command(a: Author) -> Any:
 
 def normalize(words: Line, reply: Any) -> Any:
     if words[0] == "OBJECT":
+        # Redis 7.0 has no compact encoding for small lists.
+        reply = b"quicklist" if reply == b"listpack" else reply
         # The help and the advice after an error describe each server.
         return "help" if isinstance(reply, list) else str(reply).split(".")[0]
     return sorted(reply) if words[0] == "SMEMBERS" and isinstance(reply, list) else reply

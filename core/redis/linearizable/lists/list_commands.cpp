@@ -183,6 +183,9 @@ reply parse_lpos(const command_line& line, lpos_options& out) {
                                             : "ERR MAXLEN can't be negative");
     if (!number)
       return reply::error(not_an_integer);
+    if (*number == INT64_MIN)
+      return reply::error("ERR value is out of range, value must between "
+                          "-9223372036854775807 and 9223372036854775807");
     if (option == "rank" && *number == 0)
       return reply::error(
         "ERR RANK can't be zero: use 1 to start from the first match, 2 from "

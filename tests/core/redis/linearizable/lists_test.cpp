@@ -160,6 +160,34 @@ CAF_TEST(a full disk refuses pushes but lets consumers drain a list) {
   CAF_CHECK_EQUAL(call({"lrem", "active", "1", "1"}).number, 1);
 }
 
+CAF_TEST(a rank or timeout that is out of range is refused) {
+  fill(1);
+  CAF_CHECK(fails_with({"lpos", "l", "0", "rank", "-9223372036854775808"},
+                       "value is out of range"));
+  CAF_CHECK(fails_with({"blpop", "l", "1e17"}, "timeout is out of range"));
+  CAF_CHECK(fails_with({"blpop", "l", "-1"}, "timeout is negative"));
+}
+
+CAF_TEST(small lists and sets report the compact encoding) {
+  auto encoding_of = [this](const char* key) {
+    commit();
+    database db{stored, decode_totals(*stored.get(row_key::totals)).value(),
+                served(), notes};
+    return on_rows::object(db, {"object", "encoding", key}).text;
+  };
+  fill(128);
+  CAF_CHECK_EQUAL(encoding_of("l"), "listpack");
+  call({"rpush", "l", "x"});
+  CAF_CHECK_EQUAL(encoding_of("l"), "quicklist");
+  for (auto [member, encoding] :
+       {std::pair<std::string, std::string>{"1", "intset"},
+        {"a", "listpack"},
+        {std::string(65, 'a'), "hashtable"}}) {
+    call({"sadd", "s", member});
+    CAF_CHECK_EQUAL(encoding_of("s"), encoding);
+  }
+}
+
 CAF_TEST(SORT orders bytewise where Redis may choose) {
   call({"sadd", "s", "b", "c", "B", "a"});
   std::string order;
