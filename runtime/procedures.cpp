@@ -1,6 +1,6 @@
 #include "covey/runtime/procedures.hpp"
 
-#include "covey/actors/redis/scripts.hpp"
+#include "covey/actors/redis/commands/script_runner.hpp"
 #include "covey/core/dynamodb/rows/procedure.hpp"
 #include "covey/core/memcached/item_procedure.hpp"
 

@@ -1,7 +1,7 @@
 #include "covey/actors/redis/commands_reference.hpp"
 
-#include "covey/actors/redis/port_access.hpp"
-#include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/services/port_access.hpp"
+#include "covey/actors/redis/session/command_runner.hpp"
 
 #include <algorithm>
 #include <cctype>

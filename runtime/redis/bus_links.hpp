@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/services/message_publisher.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>

@@ -1,7 +1,7 @@
 #include "covey/runtime/redis/redis_gateway.hpp"
 
 #include "covey/actors/node/clients/audience_slot.hpp"
-#include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 #include "covey/messages/bus_lifecycle.hpp"
 

@@ -2,11 +2,11 @@
 
 #pragma once
 
-#include "covey/actors/redis/blocked_clients.hpp"
-#include "covey/actors/redis/command_slots.hpp"
-#include "covey/actors/redis/known_scripts.hpp"
-#include "covey/actors/redis/port_access.hpp"
-#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/services/blocked_clients.hpp"
+#include "covey/actors/redis/services/known_scripts.hpp"
+#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/services/port_access.hpp"
+#include "covey/actors/redis/session/command_slots.hpp"
 #include "covey/runtime/ports/port_broker.hpp"
 #include "covey/runtime/redis/bus_links.hpp"
 #include "covey/runtime/redis/redis_node.hpp"

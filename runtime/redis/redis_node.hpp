@@ -5,7 +5,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
-#include "covey/actors/redis/failover_watch.hpp"
+#include "covey/actors/redis/services/failover_watch.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"

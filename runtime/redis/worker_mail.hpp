@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/port_workers.hpp"
+#include "covey/actors/redis/base/port_workers.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -2,8 +2,8 @@
 
 #include "covey/actors/redis/lua/lua_functions.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
-#include "covey/actors/redis/port_access.hpp"
-#include "covey/actors/redis/port_monitor.hpp"
+#include "covey/actors/redis/services/port_access.hpp"
+#include "covey/actors/redis/services/port_monitor.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 

@@ -2,14 +2,14 @@
 
 #pragma once
 
-#include "covey/actors/redis/blocked_clients.hpp"
-#include "covey/actors/redis/command_slots.hpp"
-#include "covey/actors/redis/failover_watch.hpp"
-#include "covey/actors/redis/known_scripts.hpp"
-#include "covey/actors/redis/port_access.hpp"
-#include "covey/actors/redis/pubsub_hub.hpp"
-#include "covey/actors/redis/redis_session.hpp"
-#include "covey/actors/redis/scripts.hpp"
+#include "covey/actors/redis/commands/script_runner.hpp"
+#include "covey/actors/redis/services/blocked_clients.hpp"
+#include "covey/actors/redis/services/failover_watch.hpp"
+#include "covey/actors/redis/services/known_scripts.hpp"
+#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/services/port_access.hpp"
+#include "covey/actors/redis/session/command_slots.hpp"
+#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/tests/core/epochs.hpp"

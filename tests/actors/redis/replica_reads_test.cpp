@@ -1,6 +1,6 @@
 #define CAF_SUITE redis.replica_reads
 
-#include "covey/actors/redis/slot_map.hpp"
+#include "covey/actors/redis/services/slot_map.hpp"
 #include "covey/core/base/request_hold.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"

@@ -1,0 +1,379 @@
+#include "covey/actors/redis/commands/script_runner.hpp"
+
+#include "covey/actors/redis/lua/lua_interpreter.hpp"
+#include "covey/actors/redis/services/known_scripts.hpp"
+#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/core/linearizable/operation.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/linearizable/row_commands.hpp"
+#include "covey/core/redis/pack_arguments.hpp"
+#include "covey/core/redis/procedures.hpp"
+#include "covey/core/redis/script_header.hpp"
+#include "covey/core/redis/script_rights.hpp"
+#include "covey/messages/network/digest.hpp"
+
+#include <map>
+
+namespace covey::redis {
+
+namespace {
+
+using core::reply;
+
+/// A script on one value blocks the event loop, and may run more than once.
+constexpr script_limits value_script_limits{64 << 20, 20'000};
+/// A script on rows may move the whole backlog of a queue.
+constexpr size_t max_row_script_bytes = 256 << 20;
+/// Applies if loading the script takes too long, or if there is no meter.
+constexpr uint64_t max_unmetered_script_us = 100'000;
+
+constexpr const char* not_allowed_in_script
+  = "ERR This Redis command is not allowed from script";
+constexpr const char* write_in_read_only_script
+  = "ERR Write commands are not allowed from read-only scripts.";
+
+/// What a script works on in a keyspace that is not linearizable.
+struct one_value {
+  const std::string* key = nullptr;
+  core::value_state& state;
+  const core::command_context& context;
+};
+
+/// The error for a command line that no keyspace runs in a script, or null.
+const char* refusal_in_script(const core::command_spec* command,
+                              size_t arguments, bool reads_only) {
+  if (command == nullptr || command->has(flag::hidden))
+    return "ERR Unknown Redis command called from script";
+  if (!command->accepts_count(arguments))
+    return "ERR Wrong number of args calling Redis command from script";
+  if (command->has(flag::script)
+      || (command->run == nullptr && !command->runs_on_rows()
+          && command->single_key_form.empty()))
+    return not_allowed_in_script;
+  return reads_only && command->has(flag::write | flag::publishes)
+           ? write_in_read_only_script
+           : nullptr;
+}
+
+reply call_on_value(one_value& x, std::vector<std::string>& arguments,
+                    bool reads_only) {
+  const auto* command = redis_commands().find(arguments.front());
+  if (const auto* error
+      = refusal_in_script(command, arguments.size(), reads_only))
+    return reply::error(error);
+  if (!command->single_key_form.empty()
+      && command->keys_in(arguments).size() == 1) {
+    arguments.front() = command->single_key_form;
+    auto found = call_on_value(x, arguments, reads_only);
+    if (!command->has(flag::array_reply))
+      return found;
+    if (found.is_error() && found.text.rfind("WRONGTYPE", 0) == 0)
+      found = reply{};
+    return found.is_error() ? found : reply::array({std::move(found)});
+  }
+  if (command->run == nullptr)
+    return needs_linearizable(*command);
+  if (!command->is_value_command())
+    return core::execute_command(*command, {arguments, x.state, x.context});
+  if (command->has(flag::per_key) && arguments.size() != 2)
+    return reply::error("ERR a command in a script must have exactly one key");
+  if (x.key == nullptr || arguments.size() < 2 || arguments[1] != *x.key)
+    return reply::error("ERR Script attempted to access a key that it has not "
+                        "declared: "
+                        + (arguments.size() > 1 ? arguments[1].substr(0, 128)
+                                                : std::string{"none"}));
+  core::pack_arguments(arguments);
+  return core::execute_command(*command, {arguments, x.state, x.context});
+}
+
+/// PUBSUB. A leader knows the numbers of subscribers, but not the channels.
+reply survey_in_script(const core::database& db,
+                       const std::vector<std::string>& line) {
+  auto part = core::lower(line[1]);
+  if (part != "numsub" && part != "shardnumsub")
+    return reply::error("ERR a script can use PUBSUB only with NUMSUB and "
+                        "SHARDNUMSUB");
+  const auto& context = db.context();
+  auto result = reply::array();
+  for (size_t i = 2; i < line.size(); ++i) {
+    result.items.push_back(reply::bulk(line[i]));
+    result.items.push_back(
+      reply::integer(context.audience == nullptr
+                       ? 0
+                       : context.audience->count_subscribers(
+                         context.keyspace, line[i], part == "shardnumsub")));
+  }
+  return result;
+}
+
+reply call_on_rows(core::database& db, const std::vector<std::string>& line,
+                   bool reads_only) {
+  const auto* command = redis_commands().find(line.front());
+  if (command != nullptr && command->has(flag::about_pubsub)
+      && command->accepts_count(line.size()))
+    return survey_in_script(db, line);
+  if (const auto* error = refusal_in_script(command, line.size(), reads_only))
+    return reply::error(error);
+  if (!command->runs_on_rows() && command->run == nullptr)
+    return reply::error(not_allowed_in_script);
+  if (!command->runs_on_rows()) {
+    core::value_state none;
+    return core::execute_command(*command,
+                                 {line, none, db.next_command_context()});
+  }
+  const auto& context = db.context();
+  if (command->keys.first == 0 && !command->has(flag::publishes)
+      && (context.end_slot - context.first_slot != core::slot_count
+          || context.split.may_split))
+    return reply::error("ERR a script can use this command only in a keyspace "
+                        "with one partition that does not allow splits");
+  auto result = core::on_rows::run(*command, db, line);
+  if (db.status() != core::operation_status::ok)
+    return reply::error("ERR " + db.error());
+  if (command->has(flag::publishes) && !result.is_error()
+      && context.audience != nullptr)
+    result.number
+      = context.audience->count(context.keyspace, db.events().messages.back());
+  return result;
+}
+
+/// The rights of the script's user may follow the SHA-1 in its argument.
+std::string_view sha_in(std::string_view argument) {
+  return argument.substr(0, argument.find('\n'));
+}
+
+/// The source that the current pipeline has brought for this SHA-1.
+std::optional<std::string_view> source_in_request(core::database& db,
+                                                  std::string_view sha) {
+  if (const auto* sources = db.notes().sources)
+    for (const auto& [name, text] : *sources)
+      if (name == sha)
+        return text;
+  return std::nullopt;
+}
+
+/// The form with a source of a call that names its script. Empty for any other
+/// call.
+std::string_view form_with_source(std::string_view procedure) {
+  if (procedure == evalsha_without_flush)
+    return eval_without_flush;
+  if (procedure == "evalsha_ro")
+    return "eval_ro";
+  return procedure == "evalsha" ? "eval" : "";
+}
+
+/// For each call, the source that it names or refers to, or null.
+std::vector<const call_source*>
+sources_by_call(const std::vector<call_source>& sources,
+                const atomic_calls& x) {
+  std::map<std::string_view, const call_source*> by_name;
+  for (const auto& source : sources)
+    by_name.emplace(source.name, &source);
+  std::vector<const call_source*> result(x.calls.size());
+  for (size_t i = 0; i < x.calls.size(); ++i) {
+    const auto& line = x.calls[i];
+    if (x.references[i] != 0)
+      result[i] = result[x.references[i] - 1];
+    else if (!form_with_source(line[0]).empty())
+      result[i] = by_name.at(sha_in(line[1]));
+  }
+  return result;
+}
+
+} // namespace
+
+void copy_source(const call_source& source, std::string& argument) {
+  auto rights = argument.substr(source.name.size());
+  argument = *source.text;
+  if (!rights.empty() && core::checks_rights(argument))
+    argument += rights;
+}
+
+void copy_sources(const std::vector<call_source>& sources, atomic_calls& x) {
+  auto named = sources_by_call(sources, x);
+  for (size_t i = 0; i < named.size(); ++i) {
+    if (named[i] == nullptr)
+      continue;
+    auto& line = x.calls[i];
+    line[0] = form_with_source(line[0]);
+    if (x.references[i] == 0)
+      copy_source(*named[i], line[1]);
+  }
+}
+
+size_t copied_bytes(const std::vector<call_source>& sources,
+                    const atomic_calls& x) {
+  auto named = sources_by_call(sources, x);
+  size_t result = 0;
+  for (size_t i = 0; i < named.size(); ++i)
+    if (named[i] != nullptr && (x.references[i] == 0 || x.keys.is_scattered()))
+      result += named[i]->text->size();
+  return result;
+}
+
+bool resolve_script(const core::command_spec& spec,
+                    std::vector<std::string>& arguments, redis_host& host,
+                    const redis_client& client, call_source* named) {
+  auto is_hash = spec.has(flag::by_hash);
+  auto sha = is_hash ? core::lower(arguments[1]) : network::sha1(arguments[1]);
+  if (!is_hash)
+    host.scripts().remember(sha, arguments[1]);
+  auto* known = host.scripts().find(sha);
+  if (is_hash && known == nullptr)
+    return false;
+  if (named != nullptr && known != nullptr
+      && known->source->size() >= core::min_shared_argument_bytes) {
+    *named = {sha, known->source, !std::exchange(known->was_named, true)};
+    std::string{sha}.swap(arguments[1]);
+    core::attach_rights(arguments[1], *client.rights, client.database);
+  } else {
+    if (is_hash)
+      arguments[1] = *known->source;
+    if (core::checks_rights(arguments[1]))
+      core::attach_rights(arguments[1], *client.rights, client.database);
+  }
+  if (auto* trace = host.traces().current();
+      trace != nullptr && trace->script.empty())
+    trace->script = std::move(sha);
+  return true;
+}
+
+reply resolve_function(const core::command_spec& spec,
+                       std::vector<std::string>& arguments, redis_host& host,
+                       const redis_client& client, call_source* named) {
+  auto& cache = host.scripts().functions;
+  const function_cache::callable* found = nullptr;
+  for (auto keyspace : function_keyspaces(host, client)) {
+    if (const auto& error = cache.copy_of(keyspace).error; error.is_error())
+      return error;
+    if ((found = cache.find(keyspace, arguments[1])) != nullptr)
+      break;
+  }
+  if (found == nullptr)
+    return reply::error("ERR Function not found");
+  if (const auto* error = key_count_error(arguments))
+    return reply::error(core::to_integer(arguments[2])
+                          ? error
+                          : "ERR Bad number of keys provided");
+  const auto& function = *found->function;
+  if (!spec.writes && (function.flags & core::function_no_writes) == 0)
+    return reply::error(
+      "ERR Can not execute a script with write flag using *_ro command.");
+  auto& [source, was_named] = *found->library;
+  if (named != nullptr)
+    *named = {source.name, source.text, !std::exchange(was_named, true)};
+  arguments[1] = named != nullptr ? source.name : *source.text;
+  if (named != nullptr || core::checks_rights(arguments[1]))
+    core::attach_rights(arguments[1], *client.rights, client.database);
+  arguments.push_back(static_cast<char>(function.flags) + function.name);
+  if (auto* trace = host.traces().current();
+      trace != nullptr && trace->script.empty())
+    trace->script = function.name;
+  return {};
+}
+
+const char* key_count_error(const std::vector<std::string>& arguments) {
+  auto keys = core::to_integer(arguments[2]);
+  return !keys       ? core::not_an_integer
+         : *keys < 0 ? "ERR Number of keys can't be negative"
+         : static_cast<size_t>(*keys) + 3 > arguments.size()
+           ? "ERR Number of keys can't be greater than number of args"
+           : nullptr;
+}
+
+reply run_script(const core::command_spec& spec,
+                 const core::command_call& call) {
+  const auto& arguments = call.arguments;
+  if (arguments.size() < 3 || key_count_error(arguments) != nullptr
+      || *core::to_integer(arguments[2]) > 1)
+    return reply::error("ERR a script can declare at most one key");
+  one_value target{arguments[2] == "1" ? &arguments[3] : nullptr, call.state,
+                   call.context};
+  auto before = call.state;
+  auto run = [&target](std::vector<std::string>& line, bool reads_only) {
+    return call_on_value(target, line, reads_only);
+  };
+  auto outcome = run_lua({arguments, !spec.writes, value_script_limits,
+                          call.context.random, run, reply_limits{}});
+  if (outcome.exceeded_limit) {
+    call.state = std::move(before);
+    // A script that runs out of time or memory fails alone.
+    call.state.exceeded_limit = outcome.reply_is_too_large;
+  }
+  return std::move(outcome.answer);
+}
+
+reply run_script_on_rows(core::database& db,
+                         const std::vector<std::string>& arguments) {
+  if (const auto* error = key_count_error(arguments))
+    return reply::error(error);
+  const auto& spec = *redis_commands().find(arguments.front());
+  std::optional<std::string_view> source = arguments[1];
+  const core::script_header* known = nullptr;
+  std::string_view sha;
+  if (spec.has(flag::by_hash)) {
+    sha = sha_in(*source);
+    known = header_of_compiled_script(sha);
+    source = known != nullptr ? "" : source_in_request(db, sha);
+  }
+  if (!source) {
+    db.fail(core::operation_status::lacks_source, no_such_script);
+    return {};
+  }
+  reply_limits of_reply;
+  // As in Redis, a script without a header is exempt once it has written.
+  auto header = known != nullptr ? *known : core::read_script_header(*source);
+  db.notes().is_draining
+    = header.allows_oom
+      || (header.is_library
+          && (arguments.back()[0] & core::function_allows_oom) != 0);
+  auto run = [&db, &of_reply, has_header = header.size != 0,
+              may_flush = !spec.has(flag::hidden)](
+               const std::vector<std::string>& line, bool reads_only) {
+    if (!may_flush && core::lower(line.front()) == "flushdb")
+      return reply::error(
+        "NOPERM FLUSHDB needs the right admin on the keyspace");
+    auto result = call_on_rows(db, line, reads_only);
+    if (db.context().over_quota != nullptr && !has_header && !result.is_error()
+        && redis_commands().find(line.front())->writes)
+      db.notes().is_draining = true;
+    // The executor admits a reply that is as large as the writes.
+    if (const auto& limits = db.context().limits;
+        !db.changes().changes().empty())
+      of_reply = {limits.rows_written, limits.bytes_written};
+    return result;
+  };
+  auto* meter = db.context().meter;
+  if (meter != nullptr)
+    meter->begin_script();
+  auto outcome
+    = run_lua({arguments,
+               !spec.writes,
+               {max_row_script_bytes, max_unmetered_script_us, meter},
+               db.next_command_context().random,
+               run,
+               of_reply,
+               sha,
+               *source});
+  db.notes().is_draining = false;
+  if (outcome.exceeded_limit && meter != nullptr)
+    core::obey(meter->check(), db);
+  if (outcome.exceeded_limit)
+    db.fail(core::operation_status::invalid,
+            outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));
+  return std::move(outcome.answer);
+}
+
+void register_procedures(core::procedure_table& table) {
+  for (const auto& spec : redis_commands().rows()) {
+    auto x = core::procedure_of(spec);
+    if (spec.has(flag::script) && !spec.has(flag::by_hash))
+      x.on_value = [&spec](const core::command_call& call) {
+        return run_script(spec, call);
+      };
+    if (x.on_value || x.on_rows)
+      table.add(std::move(x));
+  }
+}
+
+} // namespace covey::redis

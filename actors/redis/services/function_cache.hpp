@@ -1,0 +1,88 @@
+// One worker's copies of the function libraries of its keyspaces
+// (docs/internals/design/ports.md).
+
+#pragma once
+
+#include "covey/actors/ports/pending_call.hpp"
+#include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/core/redis/function_catalog.hpp"
+
+namespace covey::redis {
+
+/// A copy is *current* for a short lease from the start of its read. A change
+/// is acknowledged only once every node has ended its leases, or they have run
+/// out, so a current copy never lacks an acknowledged change.
+class function_cache {
+public:
+  /// A library in the form in which it travels to a leader.
+  struct script {
+    call_source source;
+    /// A call has named it to a leader.
+    bool was_named = false;
+  };
+  struct callable {
+    script* library = nullptr;
+    const core::library_function* function = nullptr;
+  };
+  struct copy {
+    core::function_catalog catalog;
+    /// As `function_store::version_of`.
+    std::string version;
+    /// Of the last read, or nil.
+    core::reply error;
+  };
+
+  explicit function_cache(redis_host& host) : host_(host) {}
+
+  /// Also renews a lease that is about to end.
+  bool is_current(uint32_t keyspace);
+  /// Calls `done` after a read that starts now or later.
+  void read(uint32_t keyspace, std::function<void()> done);
+  /// These two results are valid until a read ends.
+  const copy& copy_of(uint32_t keyspace) {
+    return entries_[keyspace];
+  }
+  /// Null if the copy lacks the function.
+  const callable* find(uint32_t keyspace, std::string_view name);
+
+  void end_leases();
+  /// Counts the calls of `end_leases`.
+  uint64_t generation() const {
+    return generation_;
+  }
+  /// Call it periodically.
+  void forget_unused();
+
+private:
+  struct entry : copy {
+    std::deque<script> scripts;
+    /// By their names in lower case.
+    std::unordered_map<std::string, callable> functions;
+    uint64_t lease_end_us = 0;
+    uint64_t read_us = 0;
+    bool is_reading = false;
+    /// For the read after the one in progress.
+    std::vector<std::function<void()>> waiting;
+  };
+
+  void start_read(uint32_t keyspace);
+  static void adopt(entry& x, const core::reply& result);
+
+  redis_host& host_;
+  std::unordered_map<uint32_t, entry> entries_;
+  uint64_t generation_ = 0;
+};
+
+/// A change waits about this long if a member does not respond.
+uint64_t function_lease_us(const redis_host& host);
+
+/// Runs `function_store::read_command` or `write_command`.
+void call_function_store(redis_host& host, uint32_t keyspace,
+                         std::vector<std::string> line, reply_to done);
+
+/// The keyspaces in which FCALL looks for a function: the selected one, and
+/// then that of database 0 if the client may read it.
+std::vector<uint32_t> function_keyspaces(const redis_host& host,
+                                         const redis_client& client);
+
+} // namespace covey::redis

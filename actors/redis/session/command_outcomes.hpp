@@ -1,0 +1,47 @@
+// Counts each Redis command once, with its outcome.
+
+#pragma once
+
+#include "covey/actors/redis/session/command_runner.hpp"
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace covey::redis {
+
+struct counted_command {
+  const core::command_spec* spec = nullptr;
+  size_t database = 0;
+  /// Logged at the start, and again if the command fails.
+  std::shared_ptr<const audit_entry> audit{};
+  /// The node has no majority, and closes the connection instead of replying.
+  bool is_dropped = false;
+};
+
+/// What counting needs to know from the start of a command.
+struct started_command : counted_command {
+  uint64_t started_us = 0;
+  /// It is being added to a transaction. Unless that fails, it counts at EXEC.
+  bool is_queued = false;
+  /// It was refused before it ran.
+  bool is_rejected = false;
+  /// Of EXEC: the commands that it runs.
+  std::shared_ptr<const std::vector<counted_command>> transaction{};
+};
+
+/// Nothing for a command that accesses no data, such as PING.
+inline std::optional<client_verb> verb_of(const core::command_spec& spec) {
+  if (spec.writes)
+    return client_verb::put;
+  if (spec.has(flag::scan))
+    return client_verb::scan;
+  return spec.keys.first != 0 ? std::optional{client_verb::get} : std::nullopt;
+}
+
+/// Ends the request of a command, and those of its transaction. The latter are
+/// added to the statistics of INFO, too.
+void count_outcome(redis_host& host, const started_command& x,
+                   const core::reply& result, uint64_t now_us);
+
+} // namespace covey::redis

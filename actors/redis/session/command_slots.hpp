@@ -1,0 +1,62 @@
+// The state of the commands that one worker of a Redis port is running.
+
+#pragma once
+
+#include "covey/actors/redis/services/port_monitor.hpp"
+#include "covey/actors/redis/session/command_order.hpp"
+#include "covey/actors/redis/session/command_outcomes.hpp"
+#include "covey/core/base/slot_pool.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace covey::redis {
+
+/// From the start of a command until its reply. A command with one key is also
+/// its own procedure call.
+struct running_command final : pending_call, core::pool_slot {
+  explicit running_command(redis_host& worker) : host(worker) {}
+
+  void finish(core::reply&& x) override;
+  void finish_with_text(core::reply::kind what, std::string_view text) override;
+  void before_change() override;
+  /// Counts the command, even if its session has ended, releases the slot, and
+  /// sends the reply. `text`, if any, stands for that of `x`.
+  void end(const core::reply& x, std::optional<std::string_view> text = {});
+
+  redis_host& host;
+  std::weak_ptr<port_session> session;
+  /// The position of the reply in the session's output.
+  uint64_t number = 0;
+  /// MULTI and the commands that it queues end at once, and have no position of
+  /// their own. Their replies go out with that of the next command.
+  bool replies_early = false;
+  /// It follows CLIENT REPLY SKIP.
+  bool skips_reply = false;
+  /// Those that precede this command's.
+  std::string early_replies;
+  started_command started;
+  command_claim claim;
+  /// The keyspace client refers to this object.
+  bool is_call = false;
+  /// For the slow log. Empty as long as `arguments` has the command line.
+  std::string summary;
+  /// Of a call with a `summary`, whose `key` is no longer valid.
+  core::key_bytes saved_key;
+  /// Null for a call, and for a command that is only queued or refused.
+  request_traces::handle trace;
+};
+
+/// A continuation holds only the ID or the address of a slot, so it needs no
+/// allocation. A slot's memory is reused by the next command of any connection.
+struct command_slots {
+  /// A command whose client has gone may never get a reply.
+  void remove_abandoned(uint64_t now_us);
+  void release(running_command& x);
+
+  core::slot_pool<running_command> commands;
+};
+
+} // namespace covey::redis

@@ -1,0 +1,105 @@
+// One client of the Redis port: parses its commands, and runs them.
+
+#pragma once
+
+#include "covey/actors/ports/port_session.hpp"
+#include "covey/actors/ports/rate_pause.hpp"
+#include "covey/actors/redis/session/command_accounts.hpp"
+#include "covey/actors/redis/session/command_order.hpp"
+#include "covey/actors/redis/session/command_slots.hpp"
+#include "covey/actors/redis/session/script_lookup.hpp"
+#include "covey/core/redis/resp_parser.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace covey::redis {
+
+/// Commands that access no data, such as PING, do not count as requests in its
+/// `activity`.
+class redis_session final : public port_session {
+public:
+  redis_session(redis_host& host, redis_client client,
+                const core::resp_parser::limits& limits,
+                std::function<void()> on_output);
+  ~redis_session() override;
+
+  void deliver(core::shared_message_ptr message) {
+    if (state_->held_messages)
+      state_->held_messages->push_back(std::move(message));
+    else
+      deliver_shared(std::move(message));
+  }
+  /// Sends a reply before the last one of the running exclusive command.
+  void send_ahead(const core::reply& x);
+  const connection_state& state() const {
+    return *state_;
+  }
+  redis_client& client() {
+    return state_->client;
+  }
+  // Both end a blocking command, so that it takes no element that may be lost.
+  void end_input() override;
+  void client_left() override;
+  bool is_logged_in() const override {
+    return is_known();
+  }
+  bool may_stay_silent() const override;
+  void drain() override;
+  /// Whether the replies of all commands before that number are in the output.
+  bool has_answered(uint64_t end) const {
+    return replies().first() >= end;
+  }
+  /// The session's part of `running_command::end`.
+  void end_command(running_command& command, const core::reply& x,
+                   std::optional<std::string_view> text, uint64_t now_us);
+
+private:
+  redis_session(redis_host& host, std::shared_ptr<connection_state> state,
+                const core::resp_parser::limits& limits,
+                std::function<void()> on_output);
+
+  bool start_next(core::byte_queue& input, reply_queue& replies) override;
+  void flush_commands(reply_queue& replies) override;
+  input_state state_of_input() const override;
+  size_t protocol_bytes() const override;
+  bool must_keep_reading() const override;
+  void on_transfer(size_t received, size_t sent) override;
+
+  bool is_known() const {
+    return state_->client.rights->may().is_known();
+  }
+  /// Reads a command into `held_`, unless the limits for parsing it depend on a
+  /// login in progress.
+  bool parse(core::byte_queue& input, reply_queue& replies);
+  /// Answers a command that cannot be read.
+  void refuse(std::string why, reply_queue& replies);
+  void send_early_replies(reply_queue& replies);
+  /// Starts `held_`.
+  void start(command_claim& claim, reply_queue& replies);
+  /// The reply to a command that this connection cannot run as usual.
+  std::optional<core::reply> intercept(const redis_request& request,
+                                       bool is_valid);
+  void run(redis_request& request, running_command& command);
+  void finish(uint64_t number, const core::reply& x,
+              std::optional<std::string_view> text, std::string_view earlier);
+
+  redis_host& host_;
+  std::shared_ptr<connection_state> state_;
+  const core::command_spec& multi_ = *redis_commands().find("multi");
+  core::resp_parser::limits limits_;
+  core::resp_parser parser_;
+  /// Read and not started yet, or else only memory for the next command.
+  redis_request held_;
+  bool is_holding_ = false;
+  /// As in `running_command`, until the next command takes them. Empty between
+  /// runs of `start_next`.
+  std::string early_replies_;
+  command_order order_{host_, *state_};
+  rate_pause pause_{*this};
+  script_lookup scripts_{host_, *this};
+  command_accounts accounts_{host_};
+};
+
+} // namespace covey::redis
