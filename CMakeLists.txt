@@ -132,6 +132,9 @@ endforeach()
 string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/"
   "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
+  "actors/redis/commands[_/](reference|cluster_|dump_|function_|introspection_|monitoring_|sentinel_|tracking_|client_c|key_counts)"
+  "actors/redis/services/[a-z]+_surveys" "actors/redis/services/client_queries" "actors/redis/services/failover_watch"
+  "actors/redis/services/script_exchange" "actors/redis/services/slot_map"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
   "client/(archive|backup|command|common|description|dynamodb|import|migration|trigger)/" "messages/ini/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"

@@ -1,6 +1,6 @@
 #include "covey/runtime/procedures.hpp"
 
-#include "covey/actors/redis/commands/script_runner.hpp"
+#include "covey/actors/redis/redis_procedures.hpp"
 #include "covey/core/dynamodb/rows/procedure.hpp"
 #include "covey/core/memcached/item_procedure.hpp"
 

@@ -1,7 +1,9 @@
+
+
 #include "covey/actors/redis/commands_reference.hpp"
 
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -48,7 +50,7 @@ std::string describe(const core::command_spec& spec) {
             : can_be_merged(spec, {std::string{spec.name}})
               ? "any | "
               : "not mergeable | ";
-  return result + describe_rules(redis_rules().of(spec));
+  return result + describe_rules(redis_commands().rules().of(spec));
 }
 
 } // namespace

@@ -1,3 +1,4 @@
+
 #include "covey/runtime/redis/bus_links.hpp"
 
 #include "covey/core/cluster/gossip/liveness.hpp"
@@ -15,13 +16,15 @@ constexpr uint32_t first_version_with_log = 18;
 
 } // namespace
 
-bus_links::bus_links(redis::redis_host& host, node_context_ptr node)
-  : host_(host), hub_(host.pubsub()), bus_(hub_.bus()), node_(std::move(node)) {
+bus_links::bus_links(redis::redis_host& host, redis::worker_port& port,
+                     node_context_ptr node)
+  : host_(host), router_(port.router), changes_(port.changes),
+    streams_(port.streams), bus_(port.bus), node_(std::move(node)) {
   if (node_->worker.index != redis::port_workers::first)
     return;
-  hub_.streams().start(
-    node_->self, {host.random(), node_->run, node_->previous_run}, now_ms());
-  hub_.on_closed = [this](core::member_index source, int64_t count) {
+  streams_.start(node_->self, {host.random(), node_->run, node_->previous_run},
+                 now_ms());
+  router_.on_closed = [this](core::member_index source, int64_t count) {
     node_->log->warn("redis-gateway: disconnecting {} subscribers, who may "
                      "have missed messages or events from {}",
                      count, node_->newest_view()->at(source).name);
@@ -31,13 +34,13 @@ bus_links::bus_links(redis::redis_host& host, node_context_ptr node)
 
 void bus_links::up(core::member_index peer, gossip_link_actor link) {
   links_[peer] = std::move(link);
-  hub_.connect(peer, node_->cluster.peers[peer].versions.load().newest
-                       >= first_version_with_log);
+  router_.connect(peer, node_->cluster.peers[peer].versions.load().newest
+                          >= first_version_with_log);
 }
 
 void bus_links::down(core::member_index peer) {
   links_.erase(peer);
-  hub_.disconnect(peer);
+  router_.disconnect(peer);
 }
 
 void bus_links::note_members() {
@@ -58,15 +61,15 @@ void bus_links::note_members() {
       = peer.redis_port != 0
         || peer.versions.load().newest > core::oldest_cluster_version;
     if (is_removed(m))
-      hub_.streams().remove_member(m);
+      streams_.remove_member(m);
     else if (m != node_->self)
-      hub_.streams().note_member(m, {!is_down, has_bus}, now_ms());
+      streams_.note_member(m, {!is_down, has_bus}, now_ms());
   }
 }
 
 void bus_links::tick() {
   note_members();
-  hub_.streams().tick(now_ms());
+  streams_.tick(now_ms());
 }
 
 void bus_links::end_log(std::function<void()> done) {
@@ -74,11 +77,11 @@ void bus_links::end_log(std::function<void()> done) {
 }
 
 void bus_links::continue_ending() {
-  if (!hub_.changes().is_idle())
+  if (!changes_.is_idle())
     return;
   if (!std::exchange(has_appended_end_, true))
-    hub_.streams().append({core::bus_kind::log_end, 0, {}, {}}, now_ms());
-  if (hub_.streams().is_acknowledged())
+    streams_.append({core::bus_kind::log_end, 0, {}, {}}, now_ms());
+  if (streams_.is_acknowledged())
     std::exchange(on_ended_, nullptr)();
 }
 

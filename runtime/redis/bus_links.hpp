@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/worker_port.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>
@@ -12,7 +12,8 @@ namespace covey::runtime {
 
 class bus_links {
 public:
-  bus_links(redis::redis_host& host, node_context_ptr node);
+  bus_links(redis::redis_host& host, redis::worker_port& port,
+            node_context_ptr node);
 
   void up(core::member_index peer, gossip_link_actor link);
   void down(core::member_index peer);
@@ -31,7 +32,9 @@ private:
   void continue_ending();
 
   redis::redis_host& host_;
-  redis::pubsub_hub& hub_;
+  redis::bus_router& router_;
+  const redis::key_notifications& changes_;
+  core::message_streams& streams_;
   core::message_bus& bus_;
   node_context_ptr node_;
   std::map<core::member_index, gossip_link_actor> links_;

@@ -1,3 +1,4 @@
+
 #include "covey/runtime/redis/process_figures.hpp"
 
 #include "covey/core/redis/port_statistics.hpp"

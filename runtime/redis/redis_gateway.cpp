@@ -1,7 +1,8 @@
+
 #include "covey/runtime/redis/redis_gateway.hpp"
 
 #include "covey/actors/node/clients/audience_slot.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 #include "covey/messages/bus_lifecycle.hpp"
 
@@ -26,17 +27,14 @@ caf::behavior redis_gateway_state::start(
   self_ = actor;
   with_ = with;
   attach(settings, with.node);
-  const auto& worker = with.node->worker;
+  join_workers(with.shared, with.node->worker.index);
   port_protocol& protocol = *this;
   broker_.emplace(*actor, *actor->loop(), *settings,
                   port_worker{with.node, with.gateway, shared().client_buffers},
                   protocol, *this);
-  mail_.emplace(*this, worker.index, worker.count());
-  scripts_.emplace(*this, shared());
-  pubsub_.emplace(*this, shared(), worker.index, [this] {
-    return !broker_->has_fan_out_time();
-  });
-  links_.emplace(*this, with.node);
+  mail_.emplace(workers(), broker_->slicer());
+  start_port();
+  links_.emplace(*this, *port_, with.node);
   if (is_first_worker(node())) {
     const auto& changes = node().cluster.partition_hosts.changes;
     changes->set_reader([address = actor->address()] {
@@ -44,9 +42,8 @@ caf::behavior redis_gateway_state::start(
         caf::anon_send(reader, changes_atom::value);
     });
     node().cluster.partition_hosts.audience->assign(shared().subscribers);
-    pubsub_->changes().attach(changes, settings->notifications);
+    port_->changes.attach(changes, settings->notifications);
   }
-  start_access();
   return broker_->handlers().or_else(handlers());
 }
 
@@ -72,15 +69,16 @@ caf::message_handler redis_gateway_state::handlers() {
     },
     [this](slow_log_atom, uint32_t count) {
       auto to = self_->make_response_promise();
-      monitor_.list_slow_commands(count, [to](slow_command_list x) mutable {
-        to.deliver(std::move(x));
-      });
+      port_->monitor.list_slow_commands(count,
+                                        [to](slow_command_list x) mutable {
+                                          to.deliver(std::move(x));
+                                        });
       broker_->flush();
       return to;
     },
     [this](gossip_frame& frame) {
       refresh();
-      pubsub_->bus().receive(frame.peer, std::move(frame.message));
+      port_->bus.receive(frame.peer, std::move(frame.message));
       broker_->flush();
     },
     [this](peer_up_atom, uint16_t peer, gossip_link_actor& link) {
@@ -92,7 +90,7 @@ caf::message_handler redis_gateway_state::handlers() {
       broker_->flush();
     },
     [this](refused_atom, uint16_t peer, bool is_refused) {
-      pubsub_->streams().note_refusal(peer, is_refused);
+      port_->streams.note_refusal(peer, is_refused);
     },
     [this](end_log_atom) {
       auto ended = self_->make_response_promise();
@@ -119,18 +117,18 @@ redis_gateway_state::open_session(new_client accepted) {
   client.address = std::move(accepted.address);
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;
-  client.rights = access_->rights_of(
+  client.rights = port_->access.rights_of(
     {config().tls ? transport::anonymous : transport::plaintext, {}});
   if (accepted.is_extra && client.rights->may().is_known())
     return nullptr;
   core::resp_parser::limits limits;
   limits.argument_bytes = config().max_value_bytes;
-  return std::make_shared<redis::redis_session>(
-    *this, std::move(client), limits, std::move(accepted.on_output));
+  return port_->open_session(std::move(client), limits,
+                             std::move(accepted.on_output));
 }
 
 std::string redis_gateway_state::reject_client() {
-  ++monitor_.statistics.rejected_connections;
+  ++port_->monitor.statistics.rejected_connections;
   std::string result;
   core::write_reply(core::reply::error(redis::too_many_clients), 2, result);
   return result;
@@ -139,13 +137,13 @@ std::string redis_gateway_state::reject_client() {
 void redis_gateway_state::identify(port_session& session,
                                    const core::transport_identity& peer) {
   auto& client = static_cast<redis::redis_session&>(session).client();
-  if (!access_->assign(client, access_->rights_of(peer)))
+  if (!port_->access.assign(client, port_->access.rights_of(peer)))
     session.kill("its user has as many connections as redis.clients allows");
 }
 
 bool redis_gateway_state::send_collected() {
   links_->flush();
-  return pubsub_->resume();
+  return port_->resume();
 }
 
 void redis_gateway_state::end_turn(size_t connections) {
@@ -153,7 +151,7 @@ void redis_gateway_state::end_turn(size_t connections) {
   mail_->flush();
 }
 
-void redis_gateway_state::start_access() {
+void redis_gateway_state::start_port() {
   const auto& context = node();
   redis::port_access::services services;
   services.check_password = [this](login_attempt&& x, const auto& done) {
@@ -174,20 +172,35 @@ void redis_gateway_state::start_access() {
     config().users.users(),
     set_databases(
       core::served_keyspaces(newest->epoch(), context.ports).databases)};
-  access_.emplace(*this, std::move(policy), std::move(services));
+  auto is_fan_out_busy = [this] {
+    return !broker_->has_fan_out_time();
+  };
+  auto now_ms = [] {
+    return uptime_us() / 1000;
+  };
+  port_.emplace(
+    *this, redis::worker_port::node_services{
+             std::move(policy), std::move(services), is_fan_out_busy, now_ms});
+  auto& failover = port_->failover;
+  failover.closes_connections = config().close_when_cut_off;
+  failover.has_one_master = config().sentinel_socket.has_value();
+  auto& names = failover.master_names = config().sentinel_names;
+  if (const auto& cluster = newest->epoch().cluster;
+      std::find(names.begin(), names.end(), cluster) == names.end())
+    names.push_back(cluster);
 }
 
 void redis_gateway_state::refresh() {
   if (node().cluster.newest_view == &view()
-      && config().users.is_current(access_->policy().file.get()))
+      && config().users.is_current(port_->access.policy().file.get()))
     return;
   const auto& newest = adopt_newest_view();
-  auto policy = access_->policy();
+  auto policy = port_->access.policy();
   policy.cluster = {newest, &newest->epoch().access};
   policy.file = config().users.users();
   policy.databases = set_databases(
     core::served_keyspaces(newest->epoch(), node().ports).databases);
-  access_->adopt(std::move(policy));
+  port_->access.adopt(std::move(policy));
 }
 
 void redis_gateway_state::reload_users() {
@@ -203,26 +216,17 @@ void redis_gateway_state::reload_users() {
 
 void redis_gateway_state::tick() {
   refresh();
-  blocked_.commands.tick();
-  pubsub_->surveys().tick();
-  monitor_.keys.tick();
-  monitor_.own_keys.tick();
-  monitor_.follow_threshold(config().slowlog_us);
-  failover().tick();
+  port_->tick();
+  port_->monitor.follow_threshold(config().slowlog_us);
   if (is_first_worker(node())) {
     links_->tick();
-    pubsub_->changes().tick();
+    port_->changes.tick();
   }
   if (!broker_->sweep())
     return;
-  monitor_.statistics.sample(node().wall_us() / 1000);
-  scripts_->refresh();
-  scripts_->functions.forget_unused();
-  slots_.remove_abandoned(now_us());
-  if (!is_first_worker(node()))
-    return;
-  access_->expire();
-  if (config().users.has_new_version())
+  port_->monitor.statistics.sample(node().wall_us() / 1000);
+  port_->sweep();
+  if (is_first_worker(node()) && config().users.has_new_version())
     reload_users();
 }
 

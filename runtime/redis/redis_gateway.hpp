@@ -2,11 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/services/blocked_clients.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/session/command_slots.hpp"
+#include "covey/actors/redis/worker_port.hpp"
 #include "covey/runtime/ports/port_broker.hpp"
 #include "covey/runtime/redis/bus_links.hpp"
 #include "covey/runtime/redis/redis_node.hpp"
@@ -50,33 +46,10 @@ public:
                                             rate_pause* pause) override {
     return broker_->charge_request(keyspace, pause);
   }
-  redis::command_slots& slots() override {
-    return slots_;
-  }
   void empty_keyspace(const std::string& keyspace, reply_to done) override;
-  redis::port_workers& workers() override {
-    return mail_->workers;
-  }
-  redis::shared_port_state& shared() override {
-    return *with_.shared;
-  }
-  redis::port_access& access() override {
-    return *access_;
-  }
-  redis::pubsub_hub& pubsub() override {
-    return *pubsub_;
-  }
-  redis::port_monitor& monitor() override {
-    return monitor_;
-  }
-  std::unordered_map<uint64_t, redis::redis_session*>& sessions() override {
-    return sessions_;
-  }
-  redis::blocked_clients& blocked() override {
-    return blocked_;
-  }
-  redis::known_scripts& scripts() override {
-    return *scripts_;
+  void deliver_events(uint32_t keyspace, core::operation_events events,
+                      std::function<void()> then) override {
+    port_->deliver_events(keyspace, std::move(events), std::move(then));
   }
   const core::client_memory& memory() const override {
     return broker_->memory();
@@ -96,25 +69,17 @@ private:
   void end_turn(size_t connections) override;
 
   caf::message_handler handlers();
-  void start_access();
+  void start_port();
   void reload_users();
   void tick();
 
   pointer self_ = nullptr;
   redis_worker with_;
   std::optional<worker_mail> mail_;
-  std::optional<redis::port_access> access_;
-  // A session's destructor uses these, so they must outlive `broker_`.
-  std::unordered_map<uint64_t, redis::redis_session*> sessions_;
-  std::optional<redis::pubsub_hub> pubsub_;
+  /// It must outlive the sessions, which `broker_` owns.
+  std::optional<redis::worker_port> port_;
   std::optional<bus_links> links_;
-  redis::port_monitor monitor_{*this};
-  redis::command_slots slots_;
-  std::optional<redis::known_scripts> scripts_;
   std::optional<port_broker> broker_;
-  redis::blocked_clients blocked_{*this, [] {
-                                    return uptime_us() / 1000;
-                                  }};
 };
 
 /// Spawn with `spawn_on`.

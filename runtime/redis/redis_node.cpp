@@ -1,10 +1,9 @@
+
 #include "covey/runtime/redis/redis_node.hpp"
 
 #include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/core/redis/port_statistics.hpp"
 #include "covey/runtime/redis/process_figures.hpp"
-
-#include <algorithm>
 
 namespace covey::runtime {
 
@@ -14,12 +13,6 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
   node_ = std::move(worker);
   view_ = node_->newest_view();
   random_.seed(std::random_device{}());
-  failover_.closes_connections = config_->close_when_cut_off;
-  failover_.has_one_master = config_->sentinel_socket.has_value();
-  auto& names = failover_.master_names = config_->sentinel_names;
-  if (const auto& cluster = view_->epoch().cluster;
-      std::find(names.begin(), names.end(), cluster) == names.end())
-    names.push_back(cluster);
 }
 
 void redis_node::end_request(size_t database, const ended_request& x) {

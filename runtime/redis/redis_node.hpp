@@ -5,7 +5,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
-#include "covey/actors/redis/services/failover_watch.hpp"
+#include "covey/actors/redis/base/redis_host.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"
@@ -50,9 +50,6 @@ public:
   }
   void count_lost_changes() override {
     ++node_->worker.counters.bus_messages_dropped;
-  }
-  redis::failover_watch& failover() override {
-    return failover_;
   }
   const core::cluster_view& view() const override {
     return *view_;
@@ -116,7 +113,6 @@ private:
   node_context_ptr node_;
   view_ptr view_;
   std::mt19937_64 random_;
-  redis::failover_watch failover_{*this};
 };
 
 } // namespace covey::runtime

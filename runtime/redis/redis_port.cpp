@@ -1,5 +1,7 @@
+
 #include "covey/runtime/redis/redis_port.hpp"
 
+#include "covey/actors/redis/base/shared_port_state.hpp"
 #include "covey/runtime/port_opening.hpp"
 
 namespace covey::runtime {

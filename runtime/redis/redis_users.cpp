@@ -1,3 +1,4 @@
+
 #include "covey/runtime/redis/redis_users.hpp"
 
 #include <fstream>

@@ -1,3 +1,4 @@
+
 #include "covey/runtime/redis/worker_mail.hpp"
 
 #include <caf/send.hpp>
@@ -15,15 +16,15 @@ void worker_mail::flush() {
   // The first worker comes first: it must know of a blocked client that has
   // left before any client can learn of that.
   for (uint32_t i = 0; i < brokers_.by_worker.size(); ++i)
-    if (auto tasks = workers.take_tasks(i); !tasks.empty())
+    if (auto tasks = workers_.take_tasks(i); !tasks.empty())
       caf::anon_send(caf::actor_cast<caf::actor>(brokers_.by_worker[i]),
                      worker_tasks{std::move(tasks)});
 }
 
 void worker_mail::receive(worker_tasks x) {
   for (auto& next : x.tasks)
-    host_.slicer().run([&host = host_, task = std::move(next)] {
-      task(host);
+    slicer_.run([&workers = workers_, task = std::move(next)] {
+      task(workers);
     });
 }
 

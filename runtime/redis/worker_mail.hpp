@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/base/port_workers.hpp"
+#include "covey/core/flow/time_slicer.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -17,8 +18,8 @@ struct worker_tasks {
 
 class worker_mail {
 public:
-  worker_mail(redis::redis_host& host, uint32_t index, uint32_t count)
-    : workers(host, index, count), host_(host) {}
+  worker_mail(redis::port_workers& workers, core::time_slicer& slicer)
+    : workers_(workers), slicer_(slicer) {}
 
   /// Tasks wait until the brokers are known.
   void connect(worker_actors brokers);
@@ -27,10 +28,9 @@ public:
   /// Runs the tasks in time slices.
   void receive(worker_tasks x);
 
-  redis::port_workers workers;
-
 private:
-  redis::redis_host& host_;
+  redis::port_workers& workers_;
+  core::time_slicer& slicer_;
   worker_actors brokers_;
 };
 

@@ -111,6 +111,20 @@ no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
 ports='actors/(ports/|node/(clients/|ended_request|guarded|keyspace_scope))'
 allow actors/ports    "$ports"'|messages/[^/]*"|core/' "$no_io"
 allow actors/redis    "$ports"'|actors/redis/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
+
+# The layers of the Redis port, from the bottom up. Each includes only itself and the layers before
+# it. Lua needs no port, and only the commands use it. The files at the top assemble a port.
+lower="$ports"'|messages/|core/'
+allow actors/redis/lua 'actors/(redis/lua/|ports/script_share)|messages/|core/' ''
+for layer in base services session commands; do
+  lower="$lower|actors/redis/$layer/"
+  [ $layer != commands ] || lower="$lower|actors/redis/lua/"
+  allow actors/redis/$layer "$lower" ''
+done
+# All other code is given its services.
+grep -rn find_service actors runtime \
+  | grep -vE '^actors/redis/(base/(service_registry|port_workers)|commands/handler)[.]hpp' && bad=1
+
 allow actors/memcached "$ports"'|actors/memcached/|core/' "$no_io|caf/|mutex"
 allow actors/dynamodb "$ports"'|actors/dynamodb/|core/' "$no_io|caf/|mutex"
 
@@ -175,7 +189,7 @@ for layer in common backup import migration description archive dynamodb trigger
   allow client/$layer "$below" ''
 done
 
-for folder in core/*/ storage/*/ actors/*/ client/*/; do
+for folder in core/*/ storage/*/ actors/*/ actors/redis/*/ client/*/; do
   case "$ruled " in
     *" $folder "*) ;;
     *) echo "$folder has no rule; add one to $0" && bad=1 ;;

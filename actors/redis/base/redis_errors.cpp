@@ -1,6 +1,5 @@
-// The Redis errors for the failures of requests.
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 
 namespace covey::redis {
 
@@ -63,6 +62,14 @@ core::reply partly_applied(const core::reply& error) {
 bool may_have_applied(const core::reply& error) {
   return error.as_failure().maybe_written
          || error.code() == errc::quorum_not_met;
+}
+
+core::reply needs_linearizable(const core::command_spec& spec) {
+  return core::reply::error(
+    "ERR the command '" + std::string{spec.name}
+    + "' needs a keyspace with the policy 'linearizable': "
+      "start a new node with --preset=redis, or give database N a new, empty "
+      "keyspace with 'covey keyspace add NAME --serves redis:N'");
 }
 
 } // namespace covey::redis

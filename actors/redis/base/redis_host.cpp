@@ -1,7 +1,8 @@
+
+
 #include "covey/actors/redis/base/redis_host.hpp"
 
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 
 namespace covey::redis {
 
@@ -11,12 +12,6 @@ core::reply redis_host::error_reply(const request_failure& x) const {
 
 core::reply redis_host::memory_error() const {
   return out_of_memory();
-}
-
-void redis_host::deliver_events(uint32_t keyspace,
-                                core::operation_events events,
-                                std::function<void()> then) {
-  pubsub().dispatch(keyspace, std::move(events), std::move(then));
 }
 
 } // namespace covey::redis

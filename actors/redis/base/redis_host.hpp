@@ -1,13 +1,13 @@
-// What commands of the Redis protocol need of their node.
+// What the Redis port needs from its node.
 
 #pragma once
 
 #include "covey/actors/node/ended_request.hpp"
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
+#include "covey/actors/redis/base/port_workers.hpp"
+#include "covey/actors/redis/base/shared_port_state.hpp"
 #include "covey/core/flow/time_slicer.hpp"
-#include "covey/core/flow/user_accounts.hpp"
-#include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/values/reply.hpp"
 
@@ -15,62 +15,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace covey::redis {
-
-class blocked_clients;
-struct command_slots;
-class failover_watch;
-class known_scripts;
-class port_access;
-class port_monitor;
-class port_workers;
-class pubsub_hub;
-class redis_session;
-struct shared_port_state;
-
-using rights_ptr = std::shared_ptr<const core::client_rights>;
-
-/// A client, as its commands have made it.
-struct redis_client {
-  uint64_t id = 0;
-  std::string address;
-  /// RESP2 or RESP3.
-  int protocol = 2;
-  size_t database = 0;
-  std::string name;
-  /// Never null in a session. Replaced by a login or a change of the users.
-  rights_ptr rights;
-  core::user_login login;
-  /// The keyspace's, unless the client has chosen another one.
-  core::consistency level;
-  /// After READONLY.
-  bool accepts_stale_reads = false;
-  bool is_on_sentinel_port = false;
-  /// The node then answers only for its own slots and subscribers.
-  bool is_on_cluster_port = false;
-  /// After CLIENT REPLY OFF, and after CLIENT REPLY SKIP.
-  bool wants_no_replies = false;
-  bool skips_next_reply = false;
-  /// From CLIENT SETINFO.
-  std::string library;
-  std::string library_version;
-  /// The members whose tracking clients send this one their invalidations.
-  std::set<core::member_index> redirecting_members;
-  /// False once it has gone: what takes long is to end then.
-  std::shared_ptr<bool> is_there = std::make_shared<bool>(true);
-};
-
-/// For HELLO and INFO.
-inline const char* mode_of(bool is_on_sentinel_port, bool is_on_cluster_port) {
-  return is_on_sentinel_port  ? "sentinel"
-         : is_on_cluster_port ? "cluster"
-                              : "standalone";
-}
 
 /// They differ from the placement while a partition moves.
 struct partition_roles {
@@ -86,8 +34,6 @@ class redis_host : public keyspace_host {
 public:
   core::reply error_reply(const request_failure& x) const final;
   core::reply memory_error() const final;
-  void deliver_events(uint32_t keyspace, core::operation_events events,
-                      std::function<void()> then) final;
 
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
@@ -99,16 +45,12 @@ public:
   /// Changes of keys were discarded because the port had fallen behind.
   virtual void count_lost_changes() {}
 
-  virtual port_workers& workers() = 0;
-  virtual shared_port_state& shared() = 0;
-  virtual port_access& access() = 0;
-  virtual blocked_clients& blocked() = 0;
-  virtual pubsub_hub& pubsub() = 0;
-  virtual port_monitor& monitor() = 0;
-  virtual command_slots& slots() = 0;
-  virtual failover_watch& failover() = 0;
-  /// This worker's sessions by client ID, for as long as they exist.
-  virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
+  port_workers& workers() {
+    return *workers_;
+  }
+  shared_port_state& shared() const {
+    return *shared_;
+  }
 
   /// Where a member speaks this protocol; 0: it does not, has not said so, or
   /// cannot be reached.
@@ -151,8 +93,6 @@ public:
   virtual size_t max_key_bytes() const {
     return 1024;
   }
-  /// Scripts that clients have sent, by the SHA-1 of their text.
-  virtual known_scripts& scripts() = 0;
   /// The lines of INFO about the process, by section.
   virtual std::map<std::string, std::string> figures(size_t database) const = 0;
   /// For CONFIG GET, under the names that Redis uses.
@@ -164,6 +104,11 @@ public:
   virtual core::time_slicer& slicer() = 0;
 
 protected:
+  /// Must be called first.
+  void join_workers(std::shared_ptr<shared_port_state> node, uint32_t index) {
+    shared_ = std::move(node);
+    workers_.emplace(index, shared_->client_buffers->workers);
+  }
   /// Must be called before any command runs. Returns the list.
   std::shared_ptr<const std::vector<std::string>>
   set_databases(std::vector<std::string> names) {
@@ -175,19 +120,10 @@ protected:
   }
 
 private:
+  std::shared_ptr<shared_port_state> shared_;
+  std::optional<port_workers> workers_;
   std::shared_ptr<const std::vector<std::string>> databases_;
   std::vector<uint32_t> keyspace_ids_;
 };
-
-inline constexpr const char* too_many_clients
-  = "ERR max number of clients reached";
-inline constexpr const char* client_memory_full
-  = "OOM the node has no memory left for client buffers: send less at a time, "
-    "or raise limits.answers-mb";
-
-/// The error for a limit on the port's own memory. `text` begins with OOM.
-inline core::reply out_of_memory(const char* text = client_memory_full) {
-  return core::reply::failure({errc::overloaded, false, text});
-}
 
 } // namespace covey::redis

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/guarded.hpp"
-#include "covey/actors/redis/services/cluster_subscribers.hpp"
+#include "covey/actors/redis/base/known_subscribers.hpp"
 #include "covey/core/cluster/access/login_limiter.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/flow/budget_share.hpp"

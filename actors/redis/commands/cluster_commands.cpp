@@ -2,7 +2,8 @@
 // key to a home of it. Any other node answers it as well.
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/base/shared_port_state.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
+#include "covey/actors/redis/commands/keyspace_commands.hpp"
 #include "covey/actors/redis/services/failover_watch.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -245,19 +246,19 @@ void cluster_info(const redis_call& call) {
 
 /// A client that gets a map of the minority forgets the other nodes for good,
 /// so this does not wait until the node counts as cut off.
-bool lacks_full_map(const redis_call& call) {
+bool lacks_full_map(const redis_call& call, const failover_watch& failover) {
   auto scope = scope_of(call.host, call.client);
-  return call.host.failover().closes_connections
-         && has_leaders(call.host, scope.keyspace)
+  return failover.closes_connections && has_leaders(call.host, scope.keyspace)
          && is_cut_off(reachable_for(call.host, scope.keyspace), scope);
 }
 
-void cluster(redis_call& call) {
+void cluster(redis_call& call, const failover_watch& failover) {
   auto part = core::lower(call.arguments[1]);
   auto count = call.arguments.size();
   if (!call.host.is_cluster() && !call.client.is_on_cluster_port)
     call.done(reply::error("ERR This instance has cluster support disabled"));
-  else if ((part == "slots" || part == "shards") && lacks_full_map(call))
+  else if ((part == "slots" || part == "shards")
+           && lacks_full_map(call, failover))
     disconnect(call);
   else if (part == "slots")
     slots(call);
@@ -288,8 +289,8 @@ void cluster(redis_call& call) {
 } // namespace
 
 void add_cluster_commands(command_rows& out) {
-  out.insert(out.end(),
-             {core::command_spec{"cluster", -2, flag::spans_workers, cluster}});
+  out.insert(out.end(), {core::command_spec{"cluster", -2, flag::spans_workers,
+                                            handle<cluster>}});
 }
 
 } // namespace covey::redis

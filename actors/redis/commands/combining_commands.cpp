@@ -1,7 +1,8 @@
 // Commands that make something of the values of several keys: each is read by
 // itself, and others may write between.
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 

@@ -2,11 +2,9 @@
 
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/commands/client_command.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/services/failover_watch.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
 #include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/services/port_monitor.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/leaderless/quorums/consistency.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
@@ -64,10 +62,9 @@ void select(redis_call& call) {
                    : reply::error("ERR DB index is out of range"));
 }
 
-void auth(redis_call& call) {
+void auth(redis_call& call, port_access& access) {
   const auto& xs = call.arguments;
   auto user = xs.size() == 3 ? xs[1] : "default";
-  auto& access = call.host.access();
   if (xs.size() > 3) {
     call.done(reply::error(core::syntax_error));
   } else if (access.checks_password(call.client, user)) {
@@ -118,8 +115,8 @@ reply parse_hello(const std::vector<std::string>& xs, hello_options& out) {
   return {};
 }
 
-reply greet(redis_host& host, redis_client& client,
-            const hello_options& options) {
+reply greet(const redis_host& host, const client_directory& clients,
+            redis_client& client, const hello_options& options) {
   if (!client.rights->may().is_known())
     return reply::error(
       "NOAUTH HELLO must be called with the client already authenticated, "
@@ -128,10 +125,10 @@ reply greet(redis_host& host, redis_client& client,
       "same time");
   client.protocol = options.protocol;
   client.name = options.name;
-  update_labels(host, client);
+  clients.update_labels(client);
   return reply::map(
     {reply::bulk("server"), reply::bulk("redis"), reply::bulk("version"),
-     reply::bulk(redis_version), reply::bulk("proto"),
+     reply::bulk(core::redis_version), reply::bulk("proto"),
      reply::integer(client.protocol), reply::bulk("id"),
      reply::integer(static_cast<int64_t>(client.id)), reply::bulk("mode"),
      reply::bulk(
@@ -141,33 +138,33 @@ reply greet(redis_host& host, redis_client& client,
      reply::bulk(host.view().at(host.self()).data_centre)});
 }
 
-bool serves_no_database(redis_host& host) {
+bool serves_no_database(const redis_host& host,
+                        const failover_watch& failover) {
   for (size_t i = 0; i < host.databases().size(); ++i)
-    if (!must_leave(host, i))
+    if (!failover.must_leave(i))
       return false;
   return true;
 }
 
-void hello(redis_call& call) {
+void hello(redis_call& call, port_access& access,
+           const failover_watch& failover, const client_directory& clients) {
   // node-redis looks for other nodes only while its handshakes fail.
-  if (!call.host.failover().waits_out_stall(call.client)
-      && serves_no_database(call.host))
+  if (!failover.waits_out_stall(call.client)
+      && serves_no_database(call.host, failover))
     return disconnect(call);
   const auto& xs = call.arguments;
   hello_options options{call.client.protocol, call.client.name};
   if (auto error = parse_hello(xs, options); error.is_error())
     return call.done(std::move(error));
-  auto& access = call.host.access();
   if (options.user == 0
       || !access.checks_password(call.client, xs[options.user]))
-    return call.done(greet(call.host, call.client, options));
+    return call.done(greet(call.host, clients, call.client, options));
   access.log_in(call.client, xs[options.user], xs[options.user + 1],
-                [&host = call.host, id = call.client.id, options,
+                [&host = call.host, &clients, id = call.client.id, options,
                  done = std::move(call.done)](const reply& x) {
-                  done(
-                    x.is_error()
-                      ? x
-                      : greet(host, host.sessions().at(id)->client(), options));
+                  done(x.is_error() ? x
+                                    : greet(host, clients,
+                                            clients.at(id).client(), options));
                 });
 }
 
@@ -238,20 +235,18 @@ void consistency(redis_call& call) {
                          "number"));
 }
 
-void reset(redis_call& call) {
+void reset(redis_call& call, client_roles& roles, const port_access& access,
+           const client_directory& clients) {
   call.connection->discard_transaction();
   auto& x = call.client;
-  call.host.pubsub().subscriptions().remove_client(x.id);
-  call.host.pubsub().tracking().stop(x.id);
-  call.host.monitor().commands.remove(x.id);
+  roles.reset(x.id);
   x.protocol = 2;
   x.database = 0;
   x.name.clear();
   x.level = {};
   x.accepts_stale_reads = x.wants_no_replies = false;
-  x.rights
-    = call.host.access().rights_of(x.rights->identity().cluster.transport);
-  update_labels(call.host, x);
+  x.rights = access.rights_of(x.rights->identity().cluster.transport);
+  clients.update_labels(x);
   call.done(reply::status("RESET"));
 }
 
@@ -263,8 +258,8 @@ void add_connection_commands(command_rows& out) {
     {{"ping", -1, flag::read, ping, std::nullopt, core::no_keys},
      {"echo", 2, flag::read, echo, std::nullopt, core::no_keys},
      {"select", 2, flag::exclusive | flag::no_watch | flag::selects, select},
-     {"auth", -2, flag::exclusive | flag::no_auth, auth},
-     {"hello", -1, flag::exclusive | flag::no_auth, hello},
+     {"auth", -2, flag::exclusive | flag::no_auth, handle<auth>},
+     {"hello", -1, flag::exclusive | flag::no_auth, handle<hello>},
      {"acl", -2, flag::has_password, acl},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
      // Both follow the earlier writes, and are allowed in a transaction.
@@ -272,7 +267,7 @@ void add_connection_commands(command_rows& out) {
      {"waitaof", 4, flag::spans_workers, waitaof},
      {"reset", 1,
       flag::exclusive | flag::no_auth | flag::no_queue | flag::while_subscribed,
-      reset},
+      handle<reset>},
      {"quit", -1, flag::no_auth | flag::no_queue | flag::while_subscribed,
       quit},
      {"readonly", 1, flag::read, set_read_mode<true>},

@@ -2,7 +2,8 @@
 
 #include "covey/core/redis/linearizable/dump_commands.hpp"
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
 
 namespace covey::redis {

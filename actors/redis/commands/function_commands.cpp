@@ -2,10 +2,13 @@
 
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/ports/call_slots.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
+#include "covey/actors/redis/commands/script_commands.hpp"
 #include "covey/actors/redis/commands/script_runner.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
-#include "covey/actors/redis/session/script_lookup.hpp"
+#include "covey/actors/redis/services/function_cache.hpp"
+#include "covey/actors/redis/services/script_exchange.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
@@ -25,11 +28,13 @@ constexpr uint32_t max_catalog_attempts = 100;
 
 /// A change of one keyspace's libraries.
 struct catalog_change {
-  catalog_change(redis_call& call, reply on_success)
-    : host(call.host), keyspace(scope_of(host, call.client).keyspace),
+  catalog_change(redis_call& call, function_cache& functions, reply on_success)
+    : host(call.host), cache(functions),
+      keyspace(scope_of(host, call.client).keyspace),
       result(std::move(on_success)), done(std::move(call.done)) {}
 
   redis_host& host;
+  function_cache& cache;
   uint32_t keyspace;
   reply result;
   reply_to done;
@@ -46,10 +51,11 @@ struct catalog_change {
 using change_ptr = std::shared_ptr<catalog_change>;
 
 /// Passes a new copy of the catalog to `use`, or an error to `done`.
-void read_catalog(redis_host& host, uint32_t keyspace, const reply_to& done,
+void read_catalog(redis_host& host, function_cache& cache, uint32_t keyspace,
+                  const reply_to& done,
                   std::function<void(const function_cache::copy&)> use) {
-  auto finish = [&host, keyspace, done, use = std::move(use)] {
-    const auto& copy = host.scripts().functions.copy_of(keyspace);
+  auto finish = [&cache, keyspace, done, use = std::move(use)] {
+    const auto& copy = cache.copy_of(keyspace);
     if (copy.error.is_error())
       done(copy.error);
     else
@@ -57,7 +63,7 @@ void read_catalog(redis_host& host, uint32_t keyspace, const reply_to& done,
   };
   // One read serves many commands, and each may copy all libraries. The port
   // enforces its memory budget between time slices.
-  host.scripts().functions.read(keyspace, [&host, finish = std::move(finish)] {
+  cache.read(keyspace, [&host, finish = std::move(finish)] {
     host.slicer().run(finish);
   });
 }
@@ -99,23 +105,24 @@ void finish_change(const change_ptr& x, const reply& outcome) {
 }
 
 void apply_change(const change_ptr& x) {
-  read_catalog(
-    x->host, x->keyspace, x->done, [x](const function_cache::copy& old) {
-      auto next = old.catalog;
-      if (auto error = x->edit(next, *x); error.is_error())
-        return x->done(std::move(error));
-      if (next.has_same_libraries(old.catalog))
-        return x->done(x->result);
-      if (!reserve_copy(x, next))
-        return;
-      next.version = x->host.random() | 1;
-      call_function_store(x->host, x->keyspace,
-                          {std::string{core::function_store::write_command},
-                           old.version, encode(next)},
-                          [x](const reply& outcome) {
-                            finish_change(x, outcome);
-                          });
-    });
+  read_catalog(x->host, x->cache, x->keyspace, x->done,
+               [x](const function_cache::copy& old) {
+                 auto next = old.catalog;
+                 if (auto error = x->edit(next, *x); error.is_error())
+                   return x->done(std::move(error));
+                 if (next.has_same_libraries(old.catalog))
+                   return x->done(x->result);
+                 if (!reserve_copy(x, next))
+                   return;
+                 next.version = x->host.random() | 1;
+                 x->cache.call_store(
+                   x->keyspace,
+                   {std::string{core::function_store::write_command},
+                    old.version, encode(next)},
+                   [x](const reply& outcome) {
+                     finish_change(x, outcome);
+                   });
+               });
 }
 
 /// Compiles one library in each time slice.
@@ -143,7 +150,7 @@ function_catalog::conflict conflict_rule(const redis_call& call,
            : function_catalog::conflict::refuse;
 }
 
-void function_load(redis_call& call) {
+void function_load(redis_call& call, function_cache& cache) {
   auto& line = call.arguments;
   for (size_t i = 2; i + 1 < line.size(); ++i)
     if (lower(line[i]) != "replace")
@@ -152,7 +159,8 @@ void function_load(redis_call& call) {
   core::function_library library{{}, std::move(line.back())};
   if (auto error = read_library_header(library); error.is_error())
     return call.done(std::move(error));
-  auto x = std::make_shared<catalog_change>(call, reply::bulk(library.name));
+  auto x
+    = std::make_shared<catalog_change>(call, cache, reply::bulk(library.name));
   x->added.push_back(std::move(library));
   x->edit = [rule = conflict_rule(call, line.size() > 3)](
               function_catalog& catalog, const catalog_change& change) {
@@ -161,7 +169,7 @@ void function_load(redis_call& call) {
   compile_and_apply(x);
 }
 
-void function_restore(redis_call& call) {
+void function_restore(redis_call& call, function_cache& cache) {
   const auto& line = call.arguments;
   if (line.size() > 4)
     return call.done(core::misused_subcommand(line));
@@ -179,7 +187,7 @@ void function_restore(redis_call& call) {
       || sources.size() > function_catalog::max_libraries)
     return call.done(reply::error(
       "ERR the payload is not from FUNCTION DUMP, or has too many libraries"));
-  auto x = std::make_shared<catalog_change>(call, reply::ok());
+  auto x = std::make_shared<catalog_change>(call, cache, reply::ok());
   for (auto& source : sources)
     x->added.push_back({{}, std::move(source)});
   x->edit = [rule = conflict_rule(call, policy == "replace"),
@@ -192,8 +200,8 @@ void function_restore(redis_call& call) {
   compile_and_apply(x);
 }
 
-void function_delete(redis_call& call) {
-  auto x = std::make_shared<catalog_change>(call, reply::ok());
+void function_delete(redis_call& call, function_cache& cache) {
+  auto x = std::make_shared<catalog_change>(call, cache, reply::ok());
   // A cluster client sends the command to each master.
   x->edit
     = [name = call.arguments[2], may_be_gone = call.client.is_on_cluster_port](
@@ -205,14 +213,14 @@ void function_delete(redis_call& call) {
   apply_change(x);
 }
 
-void function_flush(redis_call& call) {
+void function_flush(redis_call& call, function_cache& cache) {
   const auto& line = call.arguments;
   if (line.size() > 3)
     return call.done(core::misused_subcommand(line));
   if (line.size() == 3 && lower(line[2]) != "sync" && lower(line[2]) != "async")
     return call.done(
       reply::error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option"));
-  auto x = std::make_shared<catalog_change>(call, reply::ok());
+  auto x = std::make_shared<catalog_change>(call, cache, reply::ok());
   x->edit = [](function_catalog& catalog, const catalog_change&) {
     catalog.libraries.clear();
     return reply{};
@@ -222,8 +230,9 @@ void function_flush(redis_call& call) {
 
 /// Replies with `describe(catalog)`.
 template <class F>
-void report_catalog(redis_call& call, F describe) {
-  read_catalog(call.host, scope_of(call.host, call.client).keyspace, call.done,
+void report_catalog(redis_call& call, function_cache& cache, F describe) {
+  read_catalog(call.host, cache, scope_of(call.host, call.client).keyspace,
+               call.done,
                [describe, done = call.done](const function_cache::copy& x) {
                  done(describe(x.catalog));
                });
@@ -252,7 +261,7 @@ reply describe_library(const core::function_library& library, bool with_code) {
   return result;
 }
 
-void function_list(redis_call& call) {
+void function_list(redis_call& call, function_cache& cache) {
   const auto& line = call.arguments;
   auto with_code = false;
   std::optional<std::string> pattern;
@@ -268,20 +277,22 @@ void function_list(redis_call& call) {
     else
       pattern = lower(line[i]);
   }
-  report_catalog(call, [with_code, names = pattern.value_or("*")](
-                         const function_catalog& catalog) {
-    auto result = reply::array();
-    core::bounded_glob glob;
-    for (const auto& [name, library] : catalog.libraries)
-      if (glob.matches(names, lower(name)))
-        result.items.push_back(describe_library(library, with_code));
-    return glob.exhausted() ? reply::error(core::bounded_glob::too_complex)
-                            : result;
-  });
+  report_catalog(
+    call, cache,
+    [with_code,
+     names = pattern.value_or("*")](const function_catalog& catalog) {
+      auto result = reply::array();
+      core::bounded_glob glob;
+      for (const auto& [name, library] : catalog.libraries)
+        if (glob.matches(names, lower(name)))
+          result.items.push_back(describe_library(library, with_code));
+      return glob.exhausted() ? reply::error(core::bounded_glob::too_complex)
+                              : result;
+    });
 }
 
-void function_dump(redis_call& call) {
-  report_catalog(call, [](const function_catalog& catalog) {
+void function_dump(redis_call& call, function_cache& cache) {
+  report_catalog(call, cache, [](const function_catalog& catalog) {
     std::vector<std::string> sources;
     sources.reserve(catalog.libraries.size());
     for (const auto& [name, library] : catalog.libraries)
@@ -290,8 +301,8 @@ void function_dump(redis_call& call) {
   });
 }
 
-void function_stats(redis_call& call) {
-  report_catalog(call, [](const function_catalog& catalog) {
+void function_stats(redis_call& call, function_cache& cache) {
+  report_catalog(call, cache, [](const function_catalog& catalog) {
     size_t functions = 0;
     for (const auto& [name, library] : catalog.libraries)
       functions += library.functions.size();
@@ -320,15 +331,15 @@ void function_command(redis_call& call) {
     void (*run)(redis_call&);
   };
   static const std::map<std::string, subcommand> all{
-    {"delete", {3, 3, function_delete}},
-    {"dump", {2, 2, function_dump}},
-    {"flush", {2, SIZE_MAX, function_flush}},
+    {"delete", {3, 3, handle<function_delete>}},
+    {"dump", {2, 2, handle<function_dump>}},
+    {"flush", {2, SIZE_MAX, handle<function_flush>}},
     {"help", {2, 2, function_help}},
     {"kill", {2, 2, kill_scripts}},
-    {"list", {2, SIZE_MAX, function_list}},
-    {"load", {3, SIZE_MAX, function_load}},
-    {"restore", {3, SIZE_MAX, function_restore}},
-    {"stats", {2, 2, function_stats}}};
+    {"list", {2, SIZE_MAX, handle<function_list>}},
+    {"load", {3, SIZE_MAX, handle<function_load>}},
+    {"restore", {3, SIZE_MAX, handle<function_restore>}},
+    {"stats", {2, 2, handle<function_stats>}}};
   auto i = all.find(lower(call.arguments[1]));
   auto count = call.arguments.size();
   if (i == all.end())

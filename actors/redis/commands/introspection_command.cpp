@@ -1,6 +1,7 @@
 // COMMAND, which describes the command table.
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/subcommands.hpp"
@@ -107,7 +108,7 @@ reply list_commands(const std::vector<std::string>& line) {
 reply command_getkeys(const std::vector<std::string>& line) {
   if (line.size() < 4)
     return core::wrong_arity("command|getkeys");
-  redis_request request{{line.begin() + 2, line.end()}};
+  redis_request request{redis_commands(), {line.begin() + 2, line.end()}};
   if (request.spec->has(flag::hidden))
     return reply::error("ERR Invalid command specified");
   if (request.spec->keys.first == 0)

@@ -1,6 +1,7 @@
 // Commands on several keys, and those with contexts and siblings.
 
-#include "covey/actors/ports/availability.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/session/command_runner.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -26,15 +27,9 @@ reply youngest(client_answer& a) {
            : reply{};
 }
 
-/// The arguments without the name of the command.
-std::vector<std::string> take_operands(redis_call& call) {
-  call.arguments.erase(call.arguments.begin());
-  return std::move(call.arguments);
-}
-
 void mget(redis_call& call) {
   key_batch batch;
-  batch.keys = take_operands(call);
+  batch.keys = call.take_operands();
   batch.on_error = call.done;
   auto values = std::make_shared<std::vector<reply>>();
   batch.max_kept_bytes = call.host.most_answer_bytes();
@@ -55,7 +50,7 @@ void mset(redis_call& call) {
     call.done(core::wrong_arity("mset"));
     return;
   }
-  auto xs = take_operands(call);
+  auto xs = call.take_operands();
   // Requests may be reordered, so only the last value of a key is written.
   std::unordered_set<std::string_view> seen;
   std::vector<size_t> places;
@@ -79,7 +74,7 @@ void mset(redis_call& call) {
   call.keyspace().for_each_key(std::move(batch));
 }
 
-void object(redis_call& call) {
+void object(redis_call& call, command_runner& runner) {
   if (auto early = core::object_reply_without_key(call.arguments))
     return call.done(std::move(*early));
   if (auto part = core::lower(call.arguments[1]); part != "encoding") {
@@ -93,7 +88,7 @@ void object(redis_call& call) {
     return;
   }
   call.arguments = {"object|encoding", std::move(call.arguments[2])};
-  run_rewritten(std::move(call));
+  runner.run_rewritten(std::move(call));
 }
 
 /// COVEY.GET key: the context, and all values.
@@ -147,65 +142,7 @@ void delete_with(redis_call& call) {
   write_with(std::move(call), std::move(body));
 }
 
-/// Runs a DEL that cannot be atomic as reads, for the reply, and plain deletes.
-void delete_plainly(const redis_call& call, std::vector<std::string> keys) {
-  std::sort(keys.begin(), keys.end());
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  // The keyspace's default for reads may need the other data centres.
-  auto scope = scope_of(call.host, call.client);
-  scope.level = write_level(call.host, scope);
-  keyspace_client keyspace{call.host, scope};
-  auto existing = std::make_shared<int64_t>(0);
-  key_batch reads;
-  reads.keys = std::move(keys);
-  reads.on_error = call.done;
-  auto deletes = reads;
-  deletes.what = key_batch::action::remove;
-  deletes.on_success = [existing, done = call.done] {
-    done(reply::integer(*existing));
-  };
-  reads.consume = [existing](size_t, const client_answer& a) {
-    *existing += a.values.empty() ? 0 : 1;
-    return size_t{0};
-  };
-  reads.on_success = [keyspace, deletes = std::move(deletes)]() mutable {
-    keyspace.for_each_key(std::move(deletes));
-  };
-  keyspace.for_each_key(std::move(reads));
-}
-
 } // namespace
-
-void sum_over_keys(redis_call& call) {
-  const auto* spec = call.spec;
-  key_batch batch;
-  batch.keys = take_operands(call);
-  auto lacks_majority =
-    [&call, scope = scope_of(call.host, call.client)](const std::string& key) {
-      return allows_only_plain_writes(call.host, scope, key);
-    };
-  if (spec->writes
-      && std::any_of(batch.keys.begin(), batch.keys.end(), lacks_majority))
-    return delete_plainly(call, std::move(batch.keys));
-  batch.what = spec->writes ? key_batch::action::call : key_batch::action::read;
-  batch.procedure = spec->name;
-  auto total = std::make_shared<int64_t>(0);
-  // These commands do not look at the name of their key.
-  batch.consume = [spec, total, context = call.host.local_context(),
-                   line = core::argument_list{std::string{spec->name}, {}}](
-                    size_t, client_answer& a) {
-    auto state = state_of(a);
-    *total += spec->writes
-                ? core::decode_reply(a.reply).value_or(reply{}).number
-                : spec->run({line, state, context}).number;
-    return size_t{0};
-  };
-  batch.on_success = [total, done = call.done] {
-    done(reply::integer(*total));
-  };
-  batch.on_error = call.done;
-  call.keyspace().for_each_key(std::move(batch));
-}
 
 void add_key_commands(command_rows& out) {
   namespace rows = core::on_rows;
@@ -218,7 +155,8 @@ void add_key_commands(command_rows& out) {
        .merges_as(core::merge_action::in_port)
        .notifies("$set")
        .with(rows::mset),
-     row{"object", -2, flag::read, object, {2, 2, 1}}.with(rows::object),
+     row{"object", -2, flag::read, handle<object>, {2, 2, 1}}.with(
+       rows::object),
      {"covey.get", 2, flag::read, get_all, core::one_key},
      row{"covey.put", -3, flag::write, put_with, core::one_key}
        .merges_as(core::merge_action::in_port)

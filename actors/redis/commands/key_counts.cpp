@@ -1,6 +1,6 @@
-#include "covey/actors/redis/commands/key_counts.hpp"
 
-#include "covey/actors/redis/session/command_runner.hpp"
+
+#include "covey/actors/redis/commands/key_counts.hpp"
 
 #include <algorithm>
 
@@ -48,7 +48,7 @@ void key_counts::start(size_t database) {
     x.is_wanted = nullptr;
     release_waiting();
   };
-  run_rewritten({host_, client, {"dbsize"}, std::move(done)});
+  runner_.run_rewritten({host_, client, {"dbsize"}, std::move(done)});
 }
 
 std::optional<int64_t> key_counts::of(size_t database) const {

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/actors/redis/session/command_runner.hpp"
 
 #include <deque>
 #include <optional>
@@ -13,8 +13,8 @@ namespace covey::redis {
 /// a majority nor a scan.
 class key_counts {
 public:
-  key_counts(redis_host& host, bool is_for_cluster_port)
-    : host_(host), is_for_cluster_port_(is_for_cluster_port) {}
+  key_counts(redis_host& host, command_runner& runner, bool is_for_cluster_port)
+    : host_(host), runner_(runner), is_for_cluster_port_(is_for_cluster_port) {}
 
   /// Starts the counts that are due. Calls `done` when all have ended, or after
   /// a short time.
@@ -37,11 +37,22 @@ private:
   void release_waiting();
 
   redis_host& host_;
+  command_runner& runner_;
   bool is_for_cluster_port_;
   /// Callbacks refer to the elements, so it only grows.
   std::deque<count> counts_;
   /// With their deadlines.
   std::deque<std::pair<uint64_t, std::function<void()>>> waiting_;
+};
+
+/// Only the first worker uses them.
+struct port_key_counts {
+  port_key_counts(redis_host& host, command_runner& runner)
+    : all(host, runner, false), own(host, runner, true) {}
+
+  key_counts all;
+  /// For the cluster port.
+  key_counts own;
 };
 
 } // namespace covey::redis

@@ -1,8 +1,11 @@
 // Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
 
+#include "covey/actors/redis/commands/keyspace_commands.hpp"
+
 #include "covey/actors/ports/cache_owners.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/function_catalog.hpp"

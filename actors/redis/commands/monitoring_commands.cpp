@@ -1,10 +1,11 @@
 // INFO, CONFIG, SLOWLOG, LATENCY and MONITOR.
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/blocked_clients.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
+#include "covey/actors/redis/commands/key_counts.hpp"
+#include "covey/actors/redis/services/blocking_commands.hpp"
 #include "covey/actors/redis/services/failover_watch.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/services/key_notifications.hpp"
 #include "covey/actors/redis/services/port_monitor.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -49,9 +50,10 @@ struct worker_figures {
 /// Passes the sum over all workers to `done`.
 void gather_figures(redis_host& host, result_to<const worker_figures&> done) {
   host.workers().gather<worker_figures>(
-    [](redis_host& worker) {
-      return worker_figures{worker.monitor().statistics, worker.memory().held(),
-                            worker.pubsub().subscribers().backlog.own()};
+    [](const redis_host& worker, const port_monitor& monitor,
+       const client_directory& clients) {
+      return worker_figures{monitor.statistics, worker.memory().held(),
+                            clients.backlog.own()};
     },
     [done = std::move(done)](const std::vector<worker_figures>& parts) {
       worker_figures total;
@@ -88,16 +90,14 @@ struct node_command {
   size_t database = 0;
   bool is_on_sentinel_port = false;
   bool is_on_cluster_port = false;
-
-  key_counts& counts(redis_host& host) const {
-    return is_on_cluster_port ? host.monitor().own_keys : host.monitor().keys;
-  }
 };
 
 /// The lines of each section.
-std::map<std::string, std::string> info_sections(redis_host& host,
-                                                 const worker_figures& total,
-                                                 const node_command& command) {
+std::map<std::string, std::string>
+info_sections(redis_host& host, const worker_figures& total,
+              const node_command& command, const key_counts& counts,
+              const blocking_commands& waiters,
+              const failover_watch& failover) {
   auto result = host.figures(command.database);
   auto limit = memory_limit_of(host, command.database);
   const auto& statistics = total.statistics;
@@ -105,14 +105,14 @@ std::map<std::string, std::string> info_sections(redis_host& host,
     return host.shared().subscriptions.lock()->names(kind);
   };
   result["Server"].insert(
-    0, info_line("redis_version", redis_version)
+    0, info_line("redis_version", core::redis_version)
          + info_line("redis_mode", mode_of(command.is_on_sentinel_port,
                                            command.is_on_cluster_port))
          + info_line("covey_version", core::build_version)
          + info_line("availability_zone",
                      host.view().at(host.self()).data_centre));
   result["Clients"]
-    += info_line("blocked_clients", host.blocked().commands.size())
+    += info_line("blocked_clients", waiters.size())
        + info_line("tracking_clients", host.shared().tracking_clients.load());
   result["Memory"] += core::info_bytes("maxmemory", limit.bytes)
                       + info_line("maxmemory_policy", limit.policy)
@@ -127,9 +127,9 @@ std::map<std::string, std::string> info_sections(redis_host& host,
       + info_line("pubsub_patterns", channels(core::channel_kind::pattern))
       + info_line("pubsubshard_channels", channels(core::channel_kind::shard)));
   result["Replication"]
-    = is_cut_off(host, 0)
+    = failover.is_cut_off(0)
         ? "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"
-      : host.failover().is_replica()
+      : failover.is_replica()
         ? "role:slave\r\nmaster_link_status:up\r\nslave_read_only:"
           "0\r\nconnected_slaves:0\r\n"
         : "role:master\r\nconnected_slaves:0\r\n";
@@ -138,8 +138,7 @@ std::map<std::string, std::string> info_sections(redis_host& host,
   result["Cluster"]
     = info_line("cluster_enabled",
                 host.is_cluster() || command.is_on_cluster_port ? "1" : "0");
-  result["Keyspace"]
-    = keyspace_lines(host, command.counts(host), *command.rights);
+  result["Keyspace"] = keyspace_lines(host, counts, *command.rights);
   if (command.is_on_sentinel_port)
     for (const auto* section : {"Replication", "Cluster"})
       result.erase(section);
@@ -162,25 +161,32 @@ std::vector<std::string> wanted_sections(const std::vector<std::string>& line) {
   return result;
 }
 
-/// One worker runs these commands, so that all clients see one state.
-template <void (*Run)(redis_host&, const node_command&, const reply_to&)>
+/// One worker runs these commands, so that all clients see one state. `Run`
+/// takes that worker's host, the command, a function for the reply, and then
+/// its services.
+template <auto Run>
 void on_first_worker(redis_call& call) {
   call.host.workers().call<reply>(
     port_workers::first,
     [x = node_command{std::move(call.arguments), call.client.rights,
                       call.connection == nullptr, call.client.database,
                       call.client.is_on_sentinel_port,
-                      call.client.is_on_cluster_port}](redis_host& host,
+                      call.client.is_on_cluster_port}](redis_host& first,
                                                        const reply_to& done) {
-      Run(host, x, done);
+      run_with_services(Run, first, x, done);
     },
     std::move(call.done));
 }
 
-void info(redis_host& host, const node_command& command, const reply_to& done) {
+void info(redis_host& host, const node_command& command, const reply_to& done,
+          port_key_counts& all_counts, const blocking_commands& waiters,
+          const failover_watch& failover) {
+  auto& counts = command.is_on_cluster_port ? all_counts.own : all_counts.all;
   auto wanted = wanted_sections(command.line);
-  auto format = [&host, command, wanted, done](const worker_figures& total) {
-    auto sections = info_sections(host, total, command);
+  auto format = [&host, &counts, &waiters, &failover, command, wanted,
+                 done](const worker_figures& total) {
+    auto sections
+      = info_sections(host, total, command, counts, waiters, failover);
     std::string text = "txt:";
     for (const auto& name : wanted)
       text.append(name == wanted.front() ? "# " : "\r\n# ")
@@ -194,26 +200,27 @@ void info(redis_host& host, const node_command& command, const reply_to& done) {
   // A transaction does not wait for the counts.
   if (!wanted.empty() && wanted.back() == "Keyspace"
       && !command.is_in_transaction)
-    command.counts(host).refresh(respond);
+    counts.refresh(respond);
   else
     respond();
 }
 
-reply config_get(redis_host& host, const node_command& command) {
+reply config_get(redis_host& host, const node_command& command,
+                 const port_monitor& monitor,
+                 const key_notifications& changes) {
   const auto& line = command.line;
   auto limit = memory_limit_of(host, command.database);
-  const auto& slow = host.monitor().slow_commands;
+  const auto& slow = monitor.slow_commands;
   auto all = host.settings();
-  all.insert(
-    {{"appendonly", "yes"},
-     {"databases", std::to_string(host.databases().size())},
-     {"latency-monitor-threshold", "0"},
-     {"maxmemory", std::to_string(limit.bytes)},
-     {"maxmemory-policy", limit.policy},
-     {notification_option, host.pubsub().changes().exchange.flags().text()},
-     {"save", ""},
-     {slowlog_threshold, std::to_string(slow.threshold_us)},
-     {slowlog_length, std::to_string(slow.max_length)}});
+  all.insert({{"appendonly", "yes"},
+              {"databases", std::to_string(host.databases().size())},
+              {"latency-monitor-threshold", "0"},
+              {"maxmemory", std::to_string(limit.bytes)},
+              {"maxmemory-policy", limit.policy},
+              {notification_option, changes.exchange.flags().text()},
+              {"save", ""},
+              {slowlog_threshold, std::to_string(slow.threshold_us)},
+              {slowlog_length, std::to_string(slow.max_length)}});
   std::vector<reply> found;
   core::bounded_glob glob;
   for (size_t i = 2; i < line.size() && !glob.exhausted(); ++i) {
@@ -231,7 +238,7 @@ reply config_get(redis_host& host, const node_command& command) {
                           : reply::map(std::move(found));
 }
 
-void set_slowlog_option(redis_host& host, const std::string& name,
+void set_slowlog_option(port_monitor& monitor, const std::string& name,
                         const std::string& text, const reply_to& done) {
   auto is_length = name == slowlog_length;
   auto least = is_length ? 0 : -1;
@@ -245,14 +252,13 @@ void set_slowlog_option(redis_host& host, const std::string& name,
     (is_length ? log.max_length : log.threshold_us) = number;
     return reply::ok();
   };
-  host.monitor().collect_slow_commands(change,
-                                       [change, done](core::slow_log& log) {
-                                         done(change(log));
-                                       });
+  monitor.collect_slow_commands(change, [change, done](core::slow_log& log) {
+    done(change(log));
+  });
 }
 
-void set_notifications(redis_host& host, const std::string& text,
-                       const reply_to& done) {
+void set_notifications(redis_host& host, key_notifications& changes,
+                       const std::string& text, const reply_to& done) {
   auto flags = core::notification_flags::parse(text);
   if (!flags)
     return done(reply::error(
@@ -268,15 +274,15 @@ void set_notifications(redis_host& host, const std::string& text,
       reply::error("ERR keyspace notifications need a keyspace with the policy "
                    "'linearizable': create one with 'covey keyspace add NAME "
                    "--serves redis:N'"));
-  host.pubsub().changes().set_flags(*flags, [done] {
+  changes.set_flags(*flags, [done] {
     done(reply::ok());
   });
 }
 
 void reset_statistics(redis_host& host, const reply_to& done) {
   host.workers().sum(
-    [](redis_host& worker) {
-      worker.monitor().reset_statistics();
+    [](port_monitor& monitor) {
+      monitor.reset_statistics();
       return 0;
     },
     [done](int64_t) {
@@ -284,23 +290,23 @@ void reset_statistics(redis_host& host, const reply_to& done) {
     });
 }
 
-void config(redis_host& host, const node_command& command,
-            const reply_to& done) {
+void config(redis_host& host, const node_command& command, const reply_to& done,
+            port_monitor& monitor, key_notifications& changes) {
   const auto& xs = command.line;
   auto part = lower(xs[1]);
   auto name = xs.size() == 4 ? lower(xs[2]) : "";
   if (part == "get" && xs.size() > 2)
-    done(config_get(host, command));
+    done(config_get(host, command, monitor, changes));
   else if (part == "resetstat" && xs.size() == 2)
     reset_statistics(host, done);
   else if (part == "set"
            && (name == slowlog_threshold || name == slowlog_length))
-    set_slowlog_option(host, name, xs[3], done);
+    set_slowlog_option(monitor, name, xs[3], done);
   else if (part == "set" && (name == "maxmemory" || name == "maxmemory-policy"))
     done(reply::error("ERR this is an option of the keyspace: run 'covey "
                       "keyspace alter NAME --max-mb N --eviction POLICY'"));
   else if (part == "set" && name == notification_option)
-    set_notifications(host, xs[3], done);
+    set_notifications(host, changes, xs[3], done);
   else
     done(reply::error(
       "ERR only CONFIG GET <pattern>, RESETSTAT and SET of one slowlog option "
@@ -332,12 +338,11 @@ reply slowlog_subcommand(core::slow_log& log, const node_command& command) {
   return reply::ok();
 }
 
-void slowlog(redis_host& host, const node_command& command,
-             const reply_to& done) {
-  host.monitor().collect_slow_commands(nullptr,
-                                       [command, done](core::slow_log& log) {
-                                         done(slowlog_subcommand(log, command));
-                                       });
+void slowlog(redis_host& /*host*/, const node_command& command,
+             const reply_to& done, port_monitor& monitor) {
+  monitor.collect_slow_commands(nullptr, [command, done](core::slow_log& log) {
+    done(slowlog_subcommand(log, command));
+  });
 }
 
 /// Replies as Redis does while its latency monitor is off.
@@ -357,7 +362,7 @@ void latency(redis_call& call) {
     call.done(core::unknown_subcommand(xs));
 }
 
-void start_monitor(redis_call& call) {
+void start_monitor(redis_call& call, command_feed& feed) {
   if (call.connection == nullptr)
     return call.done(
       reply::error("ERR MONITOR isn't allowed for DENY BLOCKING client"));
@@ -365,20 +370,20 @@ void start_monitor(redis_call& call) {
                                      core::all_keyspaces))
     return call.done(reply::error(
       "NOPERM MONITOR also needs the right read on all keyspaces"));
-  call.host.monitor().commands.add(call.client.id);
+  feed.add(call.client.id);
   call.done(reply::ok());
 }
 
 } // namespace
 
 void add_monitoring_commands(command_rows& out) {
-  out.insert(
-    out.end(),
-    {{"info", -1, flag::spans_workers, on_first_worker<info>},
-     {"config", -2, flag::spans_workers, on_first_worker<config>},
-     {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
-     {"monitor", 1, flag::exclusive | flag::not_monitored, start_monitor},
-     {"latency", -2, flag::read, latency}});
+  out.insert(out.end(),
+             {{"info", -1, flag::spans_workers, on_first_worker<info>},
+              {"config", -2, flag::spans_workers, on_first_worker<config>},
+              {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
+              {"monitor", 1, flag::exclusive | flag::not_monitored,
+               handle<start_monitor>},
+              {"latency", -2, flag::read, latency}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,7 @@
 // COPY, MOVE and RENAME.
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"

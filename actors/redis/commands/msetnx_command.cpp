@@ -1,5 +1,7 @@
 // MSETNX.
 
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/session/command_runner.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/replace_command.hpp"
@@ -21,8 +23,9 @@ using core::reply;
 class several_if_absent
   : public std::enable_shared_from_this<several_if_absent> {
 public:
-  explicit several_if_absent(redis_call& call)
-    : client_(call.client), host_(call.host), done_(std::move(call.done)) {
+  several_if_absent(redis_call& call, command_runner& runner)
+    : client_(call.client), host_(call.host), runner_(runner),
+      done_(std::move(call.done)) {
     auto& xs = call.arguments;
     for (size_t i = 1; i + 1 < xs.size(); i += 2)
       pairs_.emplace_back(std::move(xs[i]),
@@ -51,7 +54,7 @@ public:
       else
         self->set_next();
     };
-    run_rewritten(std::move(keys));
+    runner_.run_rewritten(std::move(keys));
   }
 
 private:
@@ -71,9 +74,9 @@ private:
   }
   void replace(const pair& x, const core::value_state& before,
                const core::value_state& after, reply_to done) {
-    update({host_, client_, core::replace_same(x.first, before, after),
-            std::move(done)},
-           x.first);
+    runner_.update({host_, client_, core::replace_same(x.first, before, after),
+                    std::move(done)},
+                   x.first);
   }
 
   void set_next() {
@@ -117,6 +120,7 @@ private:
 
   redis_client client_;
   redis_host& host_;
+  command_runner& runner_;
   reply_to done_;
   std::vector<pair> pairs_;
   uint64_t mark_ms_ = 0;
@@ -124,14 +128,14 @@ private:
   size_t set_ = 0;
 };
 
-void msetnx(redis_call& call) {
+void msetnx(redis_call& call, command_runner& runner) {
   if (call.arguments.size() % 2 == 0) {
     call.done(core::wrong_arity("msetnx"));
   } else if (call.arguments.size() == 3) {
     call.arguments.front() = call.spec->single_key_form;
-    run_rewritten(std::move(call));
+    runner.run_rewritten(std::move(call));
   } else {
-    std::make_shared<several_if_absent>(call)->begin();
+    std::make_shared<several_if_absent>(call, runner)->begin();
   }
 }
 
@@ -141,7 +145,7 @@ void add_msetnx_command(command_rows& out) {
   out.push_back(row{"msetnx",
                     -3,
                     flag::write | flag::needs_absent_keys,
-                    msetnx,
+                    handle<msetnx>,
                     {1, -1, 2},
                     "setnx"}
                   .notifies("$set")

@@ -1,9 +1,10 @@
+
 #include "covey/actors/redis/commands/partition_commands.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/base/script_form.hpp"
 #include "covey/actors/redis/commands/pubsub_commands.hpp"
-#include "covey/actors/redis/commands/script_runner.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
 #include "covey/actors/redis/session/spanning_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -18,8 +19,6 @@ using core::reply;
 
 /// Of the replies that the gateway provides, and of the distinct scripts.
 constexpr size_t max_bytes_at_gateway = 32 << 20;
-/// A larger transaction would be alone in its request anyway.
-constexpr size_t max_pipelined_block_bytes = 1 << 20;
 constexpr const char* too_large_at_gateway
   = "its scripts are too large, or its replies; split the transaction";
 
@@ -127,6 +126,9 @@ struct sent_message {
 /// An EXEC that is ready for the leader, except for the replies that other
 /// workers contribute to.
 struct prepared_exec {
+  explicit prepared_exec(const exec_services& services) : with(services) {}
+
+  exec_services with;
   atomic_calls body;
   std::shared_ptr<redis_client> client;
   /// Nil where the leader provides the reply.
@@ -176,8 +178,8 @@ reply too_large_error(const prepared_exec& exec) {
 
 using exec_ptr = std::shared_ptr<prepared_exec>;
 
-reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
-  return [&host, exec](reply x) {
+reply_to finisher_of_exec(const exec_ptr& exec) {
+  return [exec](reply x) {
     if (x.what != reply::kind::array)
       return exec->done(x.is_error() ? std::move(x) : reply::null_array());
     size_t next = 0;
@@ -189,7 +191,7 @@ reply_to finisher_of_exec(redis_host& host, const exec_ptr& exec) {
     }
     for (const auto& [position, channel, remote] : exec->publishers)
       if (auto& count = exec->replies[position]; !count.is_error())
-        count.number = remote + host.pubsub().take_deliveries(channel);
+        count.number = remote + exec->with.publisher.take_deliveries(channel);
     exec->done(reply::array(std::move(exec->replies)));
   };
 }
@@ -208,7 +210,7 @@ void send_with_names(redis_host& host, const exec_ptr& exec) {
     if (x.code() == errc::procedure_refused)
       send_with_sources(host, exec);
     else
-      finisher_of_exec(host, exec)(std::move(x));
+      finisher_of_exec(exec)(std::move(x));
   });
 }
 
@@ -227,7 +229,7 @@ void send_with_sources(redis_host& host, const exec_ptr& exec) {
     });
   exec->copies = window.reserve(host.memory(), bytes);
   copy_sources(exec->sources, exec->body);
-  send_alone(host, *exec, std::move(exec->body), finisher_of_exec(host, exec));
+  send_alone(host, *exec, std::move(exec->body), finisher_of_exec(exec));
 }
 
 /// Runs them in time slices, because they can be slow, and then sends the
@@ -249,7 +251,8 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
         run_deferred(host, exec);
     };
     auto& [arguments, spec] = request;
-    run_command(*spec, {host, *exec->client, std::move(arguments), keep});
+    exec->with.runner.run(*spec,
+                          {host, *exec->client, std::move(arguments), keep});
     if (--exec->awaited > 0)
       return;
   }
@@ -257,8 +260,7 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
   if (!exec->deferred.empty() || !can_keep(host, *exec))
     exec->done(too_large_error(*exec));
   else if (sources.empty())
-    send_alone(host, *exec, std::move(exec->body),
-               finisher_of_exec(host, exec));
+    send_alone(host, *exec, std::move(exec->body), finisher_of_exec(exec));
   else if (std::any_of(sources.begin(), sources.end(),
                        std::mem_fn(&call_source::is_new)))
     send_with_sources(host, exec);
@@ -279,8 +281,8 @@ void add_for_leader(const redis_call& call, size_t position,
   auto reference = scripts.share(*spec, arguments, body.calls);
   auto sources = exec.sources.size();
   if (reference == 0)
-    exec.replies[position]
-      = prepare_for_leader(call, *spec, arguments, &exec.sources);
+    exec.replies[position] = exec.with.scripts.prepare_for_leader(
+      call.client, *spec, arguments, exec.sources);
   if (exec.replies[position].is_error())
     return scripts.forget_last();
   if (spec->has(flag::script))
@@ -296,28 +298,8 @@ void add_for_leader(const redis_call& call, size_t position,
 
 } // namespace
 
-bool is_pipelined_block(redis_host& host, const connection_state& connection) {
-  if (!connection.multi.is_open()
-      || connection.multi.bytes() > max_pipelined_block_bytes)
-    return false;
-  uint32_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
-  // A subscriber gets the earlier replies before a message of its own block.
-  if (host.pubsub().subscriptions().contains(connection.client.id))
-    needs_to_run_alone |= flag::publishes | flag::script;
-  auto keys = connection.keyspace.group_keys();
-  for (const auto& [key, token] : connection.watched.tokens)
-    keys.add(key);
-  for (const auto& x : connection.multi.requests()) {
-    if (x.spec->has(needs_to_run_alone))
-      return false;
-    x.spec->for_each_key(x.arguments, [&keys](std::string_view key) {
-      keys.add(key);
-    });
-  }
-  return !keys.is_scattered();
-}
-
-void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
+void exec_at_leader(redis_call& call, const exec_services& with,
+                    std::vector<redis_request> requests,
                     const watched_keys& watched) {
   auto keyspace = call.keyspace();
   const auto& ks = *keyspace.keyspace();
@@ -329,7 +311,7 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
     call.done(std::move(error));
     return;
   }
-  auto exec = std::make_shared<prepared_exec>();
+  auto exec = std::make_shared<prepared_exec>(with);
   exec->replies.resize(requests.size());
   exec->sent.reserve(requests.size());
   auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
@@ -346,10 +328,10 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
     }
     // These commands touch no data, and reply at once.
     if (!goes_to_leader(requests[i], ks)) {
-      run_command(*spec, {call.host, call.client, std::move(arguments),
-                          [&host = call.host, &exec, i](reply x) {
-                            keep_reply(host, *exec, i, std::move(x));
-                          }});
+      with.runner.run(*spec, {call.host, call.client, std::move(arguments),
+                              [&host = call.host, &exec, i](reply x) {
+                                keep_reply(host, *exec, i, std::move(x));
+                              }});
       continue;
     }
     body.writes = body.writes || spec->writes;
@@ -371,7 +353,7 @@ void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
   call.connection->keyspace.call_block(
     std::move(body),
     exec->publishers.empty() ? call_messages::none : call_messages::some,
-    std::move(exec->sources), finisher_of_exec(call.host, exec));
+    std::move(exec->sources), finisher_of_exec(exec));
 }
 
 } // namespace covey::redis

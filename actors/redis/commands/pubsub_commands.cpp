@@ -1,8 +1,11 @@
+
 #include "covey/actors/redis/commands/pubsub_commands.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/services/subscription_surveys.hpp"
 #include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -37,11 +40,11 @@ std::string_view selected_keyspace(const redis_call& call) {
   return call.host.keyspace_name_of(call.client.database);
 }
 
-reply confirm_subscription(const redis_call& call, channel_kind kind,
-                           reply name) {
+reply confirm_subscription(const redis_call& call,
+                           const core::subscription_table& table,
+                           channel_kind kind, reply name) {
   auto count = [&](channel_kind x) {
-    return static_cast<int64_t>(
-      call.host.pubsub().subscriptions().count_of(call.client.id, x));
+    return static_cast<int64_t>(table.count_of(call.client.id, x));
   };
   return reply::push({reply::bulk(std::string{call.spec->name}),
                       std::move(name),
@@ -54,32 +57,32 @@ reply confirm_subscription(const redis_call& call, channel_kind kind,
 /// Sends one reply for each name, and stops at the first error. The replies
 /// wait until PUBLISH counts the changes on the other nodes too.
 template <class Change>
-void change_subscriptions(redis_call& call,
+void change_subscriptions(redis_call& call, const client_directory& clients,
+                          cluster_subscribers& everywhere,
                           const std::vector<std::string>& names,
                           Change change) {
   std::vector<reply> replies;
   for (size_t i = 0; i < names.size() && (i == 0 || !replies.back().is_error());
        ++i)
     replies.push_back(change(names[i]));
-  auto& host = call.host;
-  auto confirm = [&host, state = call.connection->shared_from_this(),
+  auto confirm = [&clients, state = call.connection->shared_from_this(),
                   replies = std::move(replies), done = std::move(call.done)] {
     auto held = std::exchange(state->held_messages, std::nullopt);
-    if (auto i = host.sessions().find(state->client.id);
-        i != host.sessions().end() && !state->has_left) {
+    if (auto* link = clients.find(state->client.id);
+        link != nullptr && !state->has_left) {
       for (const auto& x : replies)
         if (!x.is_error())
-          i->second->send_ahead(x);
+          link->send_ahead(x);
       for (size_t n = 0; held && n < held->size(); ++n)
-        i->second->deliver((*held)[n]);
+        link->deliver((*held)[n]);
     }
     done(replies.back().is_error() ? replies.back() : no_reply());
   };
   // In a pipeline, only the last command waits.
-  if (host.sessions().at(call.client.id)->input_bytes() > 0)
+  if (clients.at(call.client.id).buffers().input > 0)
     return confirm();
   call.connection->held_messages.emplace();
-  host.pubsub().everywhere.announce(std::move(confirm));
+  everywhere.announce(std::move(confirm));
 }
 
 bool refuses_in_transaction(redis_call& call) {
@@ -91,19 +94,21 @@ bool refuses_in_transaction(redis_call& call) {
 }
 
 template <channel_kind Kind>
-void subscribe(redis_call& call) {
+void subscribe(redis_call& call, core::subscription_table& table,
+               const client_directory& clients,
+               cluster_subscribers& everywhere) {
   if (refuses_in_transaction(call))
     return;
   if (call.connection->has_left)
     return call.done(reply::ok());
-  auto& table = call.host.pubsub().subscriptions();
   auto& keyspace = call.connection->subscribed_keyspace;
   keyspace
     = !table.contains(call.client.id) || keyspace == selected_keyspace(call)
         ? selected_keyspace(call)
         : core::all_keyspaces;
   change_subscriptions(
-    call, {call.arguments.begin() + 1, call.arguments.end()},
+    call, clients, everywhere,
+    {call.arguments.begin() + 1, call.arguments.end()},
     [&](const std::string& name) {
       if (is_long_channel(name))
         return reply::error(long_channel);
@@ -113,65 +118,68 @@ void subscribe(redis_call& call) {
         return out_of_memory(
           "OOM this connection, user or node has too many "
           "subscriptions or patterns: remove some, or use another node");
-      return confirm_subscription(call, Kind, reply::bulk(name));
+      return confirm_subscription(call, table, Kind, reply::bulk(name));
     });
 }
 
 template <channel_kind Kind>
-void unsubscribe(redis_call& call) {
+void unsubscribe(redis_call& call, core::subscription_table& table,
+                 const client_directory& clients,
+                 cluster_subscribers& everywhere) {
   if (refuses_in_transaction(call))
     return;
-  auto& table = call.host.pubsub().subscriptions();
   std::vector<std::string> names{call.arguments.begin() + 1,
                                  call.arguments.end()};
   if (names.empty())
     names = table.names_of(call.client.id, Kind);
   if (names.empty())
-    return call.done(confirm_subscription(call, Kind, {}));
-  change_subscriptions(call, names, [&](const std::string& name) {
-    table.remove(call.client.id, Kind, name);
-    return confirm_subscription(call, Kind, reply::bulk(name));
-  });
+    return call.done(confirm_subscription(call, table, Kind, {}));
+  change_subscriptions(
+    call, clients, everywhere, names, [&](const std::string& name) {
+      table.remove(call.client.id, Kind, name);
+      return confirm_subscription(call, table, Kind, reply::bulk(name));
+    });
 }
 
-void publish_now(redis_host& host, publication x, int64_t remote,
+void publish_now(message_publisher& publisher, publication x, int64_t remote,
                  reply_to done) {
-  host.pubsub().publish(std::move(x),
-                        [remote, done = std::move(done)](int64_t count) {
-                          done(reply::integer(count + remote));
-                        });
+  publisher.publish(std::move(x),
+                    [remote, done = std::move(done)](int64_t count) {
+                      done(reply::integer(count + remote));
+                    });
 }
 
 /// The message travels to the leader with the calls before it, and returns with
 /// their replies. If it does not return, it is published all the same.
-void publish_with_calls(redis_call& call, publication x, int64_t remote) {
+void publish_with_calls(redis_call& call, message_publisher& publisher,
+                        publication x, int64_t remote) {
   const auto& keyspace = call.connection->keyspace;
   keyspace.call(
-    {procedure_for(*call.spec), std::move(call.arguments), call_access::reads,
-     keyspace.group_keys(), false, call_messages::only},
-    [&host = call.host, x = std::move(x), remote,
+    {redis_commands().procedure_for(*call.spec), std::move(call.arguments),
+     call_access::reads, keyspace.group_keys(), false, call_messages::only},
+    [&publisher, x = std::move(x), remote,
      done = std::move(call.done)](reply result) mutable {
       if (result.is_error())
         done(std::move(result));
       else if (result.what == reply::kind::nil)
-        publish_now(host, std::move(x), remote, std::move(done));
+        publish_now(publisher, std::move(x), remote, std::move(done));
       else
-        done(reply::integer(
-          remote + host.pubsub().take_deliveries(x.message.channel)));
+        done(reply::integer(remote
+                            + publisher.take_deliveries(x.message.channel)));
     });
 }
 
 template <bool IsSharded>
-void publish(redis_call& call) {
+void publish(redis_call& call, message_publisher& publisher) {
   auto& xs = call.arguments;
   if (is_long_channel(xs[1]))
     return call.done(reply::error(long_channel));
   auto keyspace = core::keyspace_id(selected_keyspace(call));
   auto remote = remote_receivers(call.host, call.client, *call.spec, xs[1]);
   if (call.joins_pipeline)
-    return publish_with_calls(call, {keyspace, {xs[1], xs[2], IsSharded}},
-                              remote);
-  publish_now(call.host,
+    return publish_with_calls(call, publisher,
+                              {keyspace, {xs[1], xs[2], IsSharded}}, remote);
+  publish_now(publisher,
               {keyspace, {std::move(xs[1]), std::move(xs[2]), IsSharded}},
               remote, std::move(call.done));
 }
@@ -197,9 +205,9 @@ void pubsub(redis_call& call) {
   auto asks_peers = !call.client.is_on_cluster_port;
   call.host.workers().call<reply>(
     port_workers::first,
-    [line = std::move(call.arguments), keyspace, asks_peers](redis_host& host,
-                                                             reply_to done) {
-      host.pubsub().surveys().run(line, keyspace, asks_peers, std::move(done));
+    [line = std::move(call.arguments), keyspace,
+     asks_peers](cluster_surveys& peers, reply_to done) {
+      survey_subscriptions(peers, line, keyspace, asks_peers, std::move(done));
     },
     std::move(call.done));
 }
@@ -217,34 +225,20 @@ int64_t remote_receivers(redis_host& host, const redis_client& client,
              host.keyspace_id_of(client.database), channel, is_sharded);
 }
 
-std::optional<reply> reply_to_subscriber(const redis_request& request) {
-  const auto& [arguments, spec] = request;
-  if (spec->has(flag::subscribes | flag::while_subscribed))
-    return std::nullopt;
-  if (spec->name != "ping")
-    return reply::error("ERR Can't execute '" + std::string{spec->name}
-                        + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
-                          "QUIT / RESET are allowed in this context");
-  if (arguments.size() > 2)
-    return std::nullopt;
-  return reply::array({reply::bulk("pong"),
-                       reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
-}
-
 void add_pubsub_commands(command_rows& out) {
   constexpr auto changes = flag::subscribes | flag::exclusive;
   out.insert(
     out.end(),
-    {{"subscribe", -2, changes, subscribe<channel_kind::plain>},
-     {"psubscribe", -2, changes, subscribe<channel_kind::pattern>},
-     {"ssubscribe", -2, changes, subscribe<channel_kind::shard>},
-     {"unsubscribe", -1, changes, unsubscribe<channel_kind::plain>},
-     {"punsubscribe", -1, changes, unsubscribe<channel_kind::pattern>},
-     {"sunsubscribe", -1, changes, unsubscribe<channel_kind::shard>},
-     row{"publish", 3, flag::publishes, publish<false>}.with(
+    {{"subscribe", -2, changes, handle<subscribe<channel_kind::plain>>},
+     {"psubscribe", -2, changes, handle<subscribe<channel_kind::pattern>>},
+     {"ssubscribe", -2, changes, handle<subscribe<channel_kind::shard>>},
+     {"unsubscribe", -1, changes, handle<unsubscribe<channel_kind::plain>>},
+     {"punsubscribe", -1, changes, handle<unsubscribe<channel_kind::pattern>>},
+     {"sunsubscribe", -1, changes, handle<unsubscribe<channel_kind::shard>>},
+     row{"publish", 3, flag::publishes, handle<publish<false>>}.with(
        publish_after_commit<false>),
-     row{"spublish", 3, flag::publishes | flag::sharded, publish<true>}.with(
-       publish_after_commit<true>),
+     row{"spublish", 3, flag::publishes | flag::sharded, handle<publish<true>>}
+       .with(publish_after_commit<true>),
      {"pubsub", -2, flag::spans_workers | flag::about_pubsub, pubsub}});
 }
 

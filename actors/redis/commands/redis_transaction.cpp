@@ -1,9 +1,8 @@
+
 #include "covey/actors/redis/commands/redis_transaction.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"
-#include "covey/actors/redis/commands/script_runner.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
-#include "covey/actors/redis/session/command_outcomes.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
 
@@ -31,11 +30,12 @@ reply replies_too_large() {
 }
 
 /// Nothing if the command names a script that is not loaded.
-std::optional<std::vector<std::string>>
-to_step(redis_host& host, const redis_client& client, redis_request& command) {
+std::optional<std::vector<std::string>> to_step(script_calls& scripts,
+                                                const redis_client& client,
+                                                redis_request& command) {
   const auto& spec = *command.spec;
   if (spec.has(flag::script)
-      && !resolve_script(spec, command.arguments, host, client))
+      && !scripts.resolve_script(spec, command.arguments, client))
     return std::nullopt;
   auto step = std::exchange(command.arguments, {});
   if (!spec.single_key_form.empty())
@@ -46,13 +46,14 @@ to_step(redis_host& host, const redis_client& client, redis_request& command) {
 
 } // namespace
 
-redis_transaction::redis_transaction(redis_host& host,
+redis_transaction::redis_transaction(redis_host& host, command_runner& runner,
+                                     script_calls& scripts,
                                      std::shared_ptr<redis_client> client,
                                      std::vector<redis_request> commands,
                                      reply_to done)
-  : host_(host), client_(std::move(client)), commands_(std::move(commands)),
-    done_(std::move(done)), answers_(commands_.size()),
-    left_(commands_.size()) {
+  : host_(host), runner_(runner), scripts_(scripts), client_(std::move(client)),
+    commands_(std::move(commands)), done_(std::move(done)),
+    answers_(commands_.size()), left_(commands_.size()) {
   std::iota(left_.begin(), left_.end(), 0);
 }
 
@@ -120,7 +121,7 @@ void redis_transaction::go_on() {
     // One more, until all have begun.
     running_ = begun_ - first + 1;
     for (auto i = first; i < begun_; ++i)
-      run_command(
+      runner_.run(
         *commands_[left_[i]].spec,
         {host_, *client_, commands_[left_[i]].arguments,
          [self = shared_from_this(), command = left_[i]](const reply& x) {
@@ -228,9 +229,7 @@ size_t redis_transaction::named_script_bytes(std::string_view key) const {
   size_t result = 0;
   for (auto i : left_)
     if (commands_[i].spec->has(flag::by_hash) && is_of(i, key))
-      if (const auto* known
-          = host_.scripts().find(core::lower(commands_[i].arguments[1])))
-        result += known->source->size();
+      result += scripts_.source_bytes(commands_[i].arguments[1]);
   return result;
 }
 
@@ -250,8 +249,8 @@ void redis_transaction::run_on_key(const std::string& key,
   std::vector<size_t> included;
   size_t bytes = 0;
   for (auto i : std::exchange(left_, {})) {
-    auto step
-      = is_of(i, key) ? to_step(host_, *client_, commands_[i]) : std::nullopt;
+    auto step = is_of(i, key) ? to_step(scripts_, *client_, commands_[i])
+                              : std::nullopt;
     (step ? included : left_).push_back(i);
     if (!step)
       continue;

@@ -13,17 +13,6 @@
 
 namespace covey::redis {
 
-/// What a client has seen of the keys that it watches.
-struct watched_keys : key_versions {
-  size_t database = 0;
-  /// For the long keys. The session counts a usual size for every key.
-  core::answer_charge charge{};
-
-  size_t size() const {
-    return versions.size() + tokens.size();
-  }
-};
-
 /// A transaction on a single key is one atomic command. Otherwise, commands on
 /// different keys run side by side, but for the last of all: it may tell others
 /// that the rest is done.
@@ -31,7 +20,8 @@ class redis_transaction
   : public std::enable_shared_from_this<redis_transaction> {
 public:
   /// It ends also if the client does not wait for it.
-  redis_transaction(redis_host& host, std::shared_ptr<redis_client> client,
+  redis_transaction(redis_host& host, command_runner& runner,
+                    script_calls& scripts, std::shared_ptr<redis_client> client,
                     std::vector<redis_request> commands, reply_to done);
 
   void run();
@@ -58,6 +48,8 @@ private:
   bool is_of(size_t command, std::string_view key) const;
 
   redis_host& host_;
+  command_runner& runner_;
+  script_calls& scripts_;
   std::shared_ptr<redis_client> client_;
   std::vector<redis_request> commands_;
   reply_to done_;

@@ -1,11 +1,15 @@
 // EVAL, EVALSHA and SCRIPT.
 
+#include "covey/actors/redis/commands/script_commands.hpp"
+
 #include "covey/actors/ports/call_slots.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/base/script_form.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/commands/script_runner.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
+#include "covey/actors/redis/services/script_exchange.hpp"
 #include "covey/actors/redis/session/command_runner.hpp"
-#include "covey/actors/redis/session/script_lookup.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -19,19 +23,19 @@ using core::reply;
 constexpr const char* no_running_script
   = "NOTBUSY No scripts in execution right now.";
 
-reply load_script(redis_host& host, const std::string& user,
+reply load_script(known_scripts& known, const std::string& user,
                   const std::string& source) {
   if (auto why = compile_error(source); !why.empty())
     return reply::error(std::move(why));
   auto sha = network::sha1(source);
-  if (!host.scripts().load(user, sha, source))
+  if (!known.load(user, sha, source))
     return out_of_memory("OOM too many loaded scripts: run SCRIPT FLUSH, and "
                          "pass varying values as arguments");
   return reply::bulk(std::move(sha));
 }
 
 /// `call.arguments` has the source.
-void run_with_source(redis_call& call) {
+void run_with_source(redis_call& call, command_runner& runner) {
   call.arguments.front() = call.spec->single_key_form;
   auto keys = core::to_integer(call.arguments[2]);
   const auto* error = key_count_error(call.arguments);
@@ -46,7 +50,7 @@ void run_with_source(redis_call& call) {
   }
   if (*keys == 1 && call.spec->writes) {
     auto key = call.arguments[3];
-    update(std::move(call), std::move(key));
+    runner.update(std::move(call), std::move(key));
     return;
   }
   if (*keys == 0) {
@@ -65,38 +69,39 @@ void run_with_source(redis_call& call) {
 
 /// The replicas of a leaderless keyspace cannot ask for a script, so each call
 /// carries a copy.
-void run_with_copy(redis_call call, const call_source& source) {
+void run_with_copy(redis_call call, command_runner& runner,
+                   const call_source& source) {
   auto& host = call.host;
   auto& window = host.calls().sources;
   if (window.must_wait(host.memory(), source.text->size()))
     return window.wait(
-      [&host, client = call.client, spec = call.spec, source,
+      [&host, &runner, client = call.client, spec = call.spec, source,
        arguments = std::move(call.arguments),
        done = std::move(call.done)](const request_failure* failure) mutable {
         if (failure != nullptr)
           return done(error_of(*failure));
         run_with_copy({host, client, std::move(arguments), std::move(done),
                        nullptr, false, spec},
-                      source);
+                      runner, source);
       });
   if (auto copies = window.reserve(host.memory(), source.text->size()))
     call.done = [copies, done = std::move(call.done)](reply x) {
       done(std::move(x));
     };
   copy_source(source, call.arguments[1]);
-  run_with_source(call);
+  run_with_source(call, runner);
 }
 
 /// EVAL, EVALSHA and their read-only forms, in a leaderless keyspace.
-void eval(redis_call& call) {
+void eval(redis_call& call, script_calls& scripts, command_runner& runner) {
   call_source named;
-  if (!resolve_script(*call.spec, call.arguments, call.host, call.client,
-                      call.spec->has(flag::by_hash) ? &named : nullptr))
+  if (!scripts.resolve_script(*call.spec, call.arguments, call.client,
+                              call.spec->has(flag::by_hash) ? &named : nullptr))
     call.done(reply::error(no_such_script));
   else if (named.text != nullptr)
-    run_with_copy(std::move(call), named);
+    run_with_copy(std::move(call), runner, named);
   else
-    run_with_source(call);
+    run_with_source(call, runner);
 }
 
 reply find_scripts(known_scripts& known,
@@ -117,16 +122,16 @@ reply flush_scripts(known_scripts& known,
   return reply::ok();
 }
 
-reply script_subcommand(redis_host& host, const std::string& user,
+reply script_subcommand(known_scripts& known, const std::string& user,
                         const std::vector<std::string>& arguments) {
   auto name = core::lower(arguments[1]);
   auto count = arguments.size();
   if (name == "flush")
-    return flush_scripts(host.scripts(), arguments);
+    return flush_scripts(known, arguments);
   if (name == "load" && count == 3)
-    return load_script(host, user, arguments[2]);
+    return load_script(known, user, arguments[2]);
   if (name == "exists" && count >= 3)
-    return find_scripts(host.scripts(), arguments);
+    return find_scripts(known, arguments);
   if (name == "kill" && count == 2)
     return reply::error(no_running_script);
   if (name == "help")
@@ -137,7 +142,7 @@ reply script_subcommand(redis_host& host, const std::string& user,
   return core::unknown_subcommand(arguments);
 }
 
-void script(redis_call& call) {
+void script(redis_call& call, known_scripts& known) {
   // A command inside MULTI has no connection, and must reply at once.
   if (call.connection != nullptr && call.arguments.size() == 2
       && core::lower(call.arguments[1]) == "kill")
@@ -147,9 +152,8 @@ void script(redis_call& call) {
   auto name = core::lower(line[1]);
   // Some clients load a script before each call.
   auto adds_script
-    = name == "load"
-      && call.host.scripts().find(network::sha1(line.back())) == nullptr;
-  auto result = script_subcommand(call.host, user, line);
+    = name == "load" && known.find(network::sha1(line.back())) == nullptr;
+  auto result = script_subcommand(known, user, line);
   if ((!adds_script && name != "flush") || result.is_error()
       || call.client.is_on_cluster_port)
     return call.done(std::move(result));
@@ -188,20 +192,22 @@ void kill_scripts(redis_call& call) {
 }
 
 void add_script_commands(command_rows& out) {
-  auto add
-    = [&out](std::string_view name, uint32_t flags, std::string_view form) {
-        out.push_back(
-          row{name, -3, flags | flag::script, eval, {-3, 0, 0}, form}.with(
-            run_script_on_rows));
-      };
-  add("eval", flag::write, "eval");
-  add("evalsha", flag::write | flag::by_hash, "eval");
-  add(eval_without_flush, flag::write | flag::hidden, "eval");
-  add(evalsha_without_flush, flag::write | flag::by_hash | flag::hidden,
-      "eval");
-  add("eval_ro", flag::read, "eval_ro");
-  add("evalsha_ro", flag::by_hash, "eval_ro");
-  out.emplace_back("script", -2, flag::ordered | flag::about_scripts, script);
+  using rights = script_form::rights;
+  for (auto may : {rights::reads, rights::writes, rights::may_flush})
+    for (auto is_named : {false, true}) {
+      auto flags = flag::script | (is_named ? flag::by_hash : flag::read)
+                   | (may == rights::reads ? flag::read : flag::write)
+                   | (may == rights::writes ? flag::hidden : flag::read);
+      out.push_back(row{script_form{may, is_named}.procedure_name(),
+                        -3,
+                        flags,
+                        handle<eval>,
+                        {-3, 0, 0},
+                        may == rights::reads ? "eval_ro" : "eval"}
+                      .with(run_script_on_rows));
+    }
+  out.emplace_back("script", -2, flag::ordered | flag::about_scripts,
+                   handle<script>);
 }
 
 } // namespace covey::redis

@@ -1,18 +1,16 @@
+
 #include "covey/actors/redis/commands/script_runner.hpp"
 
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
+#include "covey/actors/redis/base/script_form.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
-#include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/script_header.hpp"
-#include "covey/core/redis/script_rights.hpp"
-#include "covey/messages/network/digest.hpp"
-
-#include <map>
 
 namespace covey::redis {
 
@@ -137,11 +135,6 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
   return result;
 }
 
-/// The rights of the script's user may follow the SHA-1 in its argument.
-std::string_view sha_in(std::string_view argument) {
-  return argument.substr(0, argument.find('\n'));
-}
-
 /// The source that the current pipeline has brought for this SHA-1.
 std::optional<std::string_view> source_in_request(core::database& db,
                                                   std::string_view sha) {
@@ -152,134 +145,7 @@ std::optional<std::string_view> source_in_request(core::database& db,
   return std::nullopt;
 }
 
-/// The form with a source of a call that names its script. Empty for any other
-/// call.
-std::string_view form_with_source(std::string_view procedure) {
-  if (procedure == evalsha_without_flush)
-    return eval_without_flush;
-  if (procedure == "evalsha_ro")
-    return "eval_ro";
-  return procedure == "evalsha" ? "eval" : "";
-}
-
-/// For each call, the source that it names or refers to, or null.
-std::vector<const call_source*>
-sources_by_call(const std::vector<call_source>& sources,
-                const atomic_calls& x) {
-  std::map<std::string_view, const call_source*> by_name;
-  for (const auto& source : sources)
-    by_name.emplace(source.name, &source);
-  std::vector<const call_source*> result(x.calls.size());
-  for (size_t i = 0; i < x.calls.size(); ++i) {
-    const auto& line = x.calls[i];
-    if (x.references[i] != 0)
-      result[i] = result[x.references[i] - 1];
-    else if (!form_with_source(line[0]).empty())
-      result[i] = by_name.at(sha_in(line[1]));
-  }
-  return result;
-}
-
 } // namespace
-
-void copy_source(const call_source& source, std::string& argument) {
-  auto rights = argument.substr(source.name.size());
-  argument = *source.text;
-  if (!rights.empty() && core::checks_rights(argument))
-    argument += rights;
-}
-
-void copy_sources(const std::vector<call_source>& sources, atomic_calls& x) {
-  auto named = sources_by_call(sources, x);
-  for (size_t i = 0; i < named.size(); ++i) {
-    if (named[i] == nullptr)
-      continue;
-    auto& line = x.calls[i];
-    line[0] = form_with_source(line[0]);
-    if (x.references[i] == 0)
-      copy_source(*named[i], line[1]);
-  }
-}
-
-size_t copied_bytes(const std::vector<call_source>& sources,
-                    const atomic_calls& x) {
-  auto named = sources_by_call(sources, x);
-  size_t result = 0;
-  for (size_t i = 0; i < named.size(); ++i)
-    if (named[i] != nullptr && (x.references[i] == 0 || x.keys.is_scattered()))
-      result += named[i]->text->size();
-  return result;
-}
-
-bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments, redis_host& host,
-                    const redis_client& client, call_source* named) {
-  auto is_hash = spec.has(flag::by_hash);
-  auto sha = is_hash ? core::lower(arguments[1]) : network::sha1(arguments[1]);
-  if (!is_hash)
-    host.scripts().remember(sha, arguments[1]);
-  auto* known = host.scripts().find(sha);
-  if (is_hash && known == nullptr)
-    return false;
-  if (named != nullptr && known != nullptr
-      && known->source->size() >= core::min_shared_argument_bytes) {
-    *named = {sha, known->source, !std::exchange(known->was_named, true)};
-    std::string{sha}.swap(arguments[1]);
-    core::attach_rights(arguments[1], *client.rights, client.database);
-  } else {
-    if (is_hash)
-      arguments[1] = *known->source;
-    if (core::checks_rights(arguments[1]))
-      core::attach_rights(arguments[1], *client.rights, client.database);
-  }
-  if (auto* trace = host.traces().current();
-      trace != nullptr && trace->script.empty())
-    trace->script = std::move(sha);
-  return true;
-}
-
-reply resolve_function(const core::command_spec& spec,
-                       std::vector<std::string>& arguments, redis_host& host,
-                       const redis_client& client, call_source* named) {
-  auto& cache = host.scripts().functions;
-  const function_cache::callable* found = nullptr;
-  for (auto keyspace : function_keyspaces(host, client)) {
-    if (const auto& error = cache.copy_of(keyspace).error; error.is_error())
-      return error;
-    if ((found = cache.find(keyspace, arguments[1])) != nullptr)
-      break;
-  }
-  if (found == nullptr)
-    return reply::error("ERR Function not found");
-  if (const auto* error = key_count_error(arguments))
-    return reply::error(core::to_integer(arguments[2])
-                          ? error
-                          : "ERR Bad number of keys provided");
-  const auto& function = *found->function;
-  if (!spec.writes && (function.flags & core::function_no_writes) == 0)
-    return reply::error(
-      "ERR Can not execute a script with write flag using *_ro command.");
-  auto& [source, was_named] = *found->library;
-  if (named != nullptr)
-    *named = {source.name, source.text, !std::exchange(was_named, true)};
-  arguments[1] = named != nullptr ? source.name : *source.text;
-  if (named != nullptr || core::checks_rights(arguments[1]))
-    core::attach_rights(arguments[1], *client.rights, client.database);
-  arguments.push_back(static_cast<char>(function.flags) + function.name);
-  if (auto* trace = host.traces().current();
-      trace != nullptr && trace->script.empty())
-    trace->script = function.name;
-  return {};
-}
-
-const char* key_count_error(const std::vector<std::string>& arguments) {
-  auto keys = core::to_integer(arguments[2]);
-  return !keys       ? core::not_an_integer
-         : *keys < 0 ? "ERR Number of keys can't be negative"
-         : static_cast<size_t>(*keys) + 3 > arguments.size()
-           ? "ERR Number of keys can't be greater than number of args"
-           : nullptr;
-}
 
 reply run_script(const core::command_spec& spec,
                  const core::command_call& call) {
@@ -293,8 +159,9 @@ reply run_script(const core::command_spec& spec,
   auto run = [&target](std::vector<std::string>& line, bool reads_only) {
     return call_on_value(target, line, reads_only);
   };
-  auto outcome = run_lua({arguments, !spec.writes, value_script_limits,
-                          call.context.random, run, reply_limits{}});
+  auto outcome
+    = run_lua({redis_commands(), arguments, !spec.writes, value_script_limits,
+               call.context.random, run, reply_limits{}});
   if (outcome.exceeded_limit) {
     call.state = std::move(before);
     // A script that runs out of time or memory fails alone.
@@ -311,7 +178,8 @@ reply run_script_on_rows(core::database& db,
   std::optional<std::string_view> source = arguments[1];
   const core::script_header* known = nullptr;
   std::string_view sha;
-  if (spec.has(flag::by_hash)) {
+  auto form = script_form::of(spec);
+  if (form.is_named) {
     sha = sha_in(*source);
     known = header_of_compiled_script(sha);
     source = known != nullptr ? "" : source_in_request(db, sha);
@@ -328,7 +196,7 @@ reply run_script_on_rows(core::database& db,
       || (header.is_library
           && (arguments.back()[0] & core::function_allows_oom) != 0);
   auto run = [&db, &of_reply, has_header = header.size != 0,
-              may_flush = !spec.has(flag::hidden)](
+              may_flush = form.may == script_form::rights::may_flush](
                const std::vector<std::string>& line, bool reads_only) {
     if (!may_flush && core::lower(line.front()) == "flushdb")
       return reply::error(
@@ -347,7 +215,8 @@ reply run_script_on_rows(core::database& db,
   if (meter != nullptr)
     meter->begin_script();
   auto outcome
-    = run_lua({arguments,
+    = run_lua({redis_commands(),
+               arguments,
                !spec.writes,
                {max_row_script_bytes, max_unmetered_script_us, meter},
                db.next_command_context().random,
@@ -362,18 +231,6 @@ reply run_script_on_rows(core::database& db,
     db.fail(core::operation_status::invalid,
             outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));
   return std::move(outcome.answer);
-}
-
-void register_procedures(core::procedure_table& table) {
-  for (const auto& spec : redis_commands().rows()) {
-    auto x = core::procedure_of(spec);
-    if (spec.has(flag::script) && !spec.has(flag::by_hash))
-      x.on_value = [&spec](const core::command_call& call) {
-        return run_script(spec, call);
-      };
-    if (x.on_value || x.on_rows)
-      table.add(std::move(x));
-  }
 }
 
 } // namespace covey::redis

@@ -1,5 +1,6 @@
 // SENTINEL and ROLE: every node is also a sentinel of its cluster.
 
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/services/failover_watch.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -94,7 +95,8 @@ reply about_master(const redis_host& host, const std::string& part,
                        reply::bulk(std::to_string(host.redis_port(m)))});
 }
 
-reply sentinel_subcommand(redis_host& host,
+reply sentinel_subcommand(const redis_host& host,
+                          const failover_watch& failover,
                           const std::vector<std::string>& line) {
   static const std::map<std::string, size_t> arities{
     {"ckquorum", 3}, {"get-master-addr-by-name", 3},
@@ -114,20 +116,20 @@ reply sentinel_subcommand(redis_host& host,
        "MASTERS", "MYID", "REPLICAS name", "SENTINELS name"});
   if (part == "myid")
     return reply::bulk(node_id(host, host.self()));
-  if (part == "ckquorum" && host.failover().is_in_minority())
+  if (part == "ckquorum" && failover.is_in_minority())
     return reply::error("NOQUORUM this node cannot reach a majority");
   if (part != "masters")
     return about_master(host, part, line[2]);
   auto result = reply::array();
-  for (const auto& name : host.failover().master_names)
+  for (const auto& name : failover.master_names)
     result.items.push_back(describe_master(host, name));
   return result;
 }
 
-void sentinel(redis_call& call) {
-  if (must_leave(call.host, 0) && core::lower(call.arguments[1]) != "ckquorum")
+void sentinel(redis_call& call, const failover_watch& failover) {
+  if (failover.must_leave(0) && core::lower(call.arguments[1]) != "ckquorum")
     return disconnect(call);
-  auto result = sentinel_subcommand(call.host, call.arguments);
+  auto result = sentinel_subcommand(call.host, failover, call.arguments);
   // Only the Redis ports of the other nodes are known, which such a client
   // would take for data servers.
   if (call.client.is_on_sentinel_port
@@ -137,15 +139,15 @@ void sentinel(redis_call& call) {
 }
 
 /// Every node accepts writes, so only one that is cut off is not a master.
-void role(redis_call& call) {
+void role(redis_call& call, const failover_watch& failover) {
   if (call.client.is_on_sentinel_port) {
     auto names = reply::array();
-    for (const auto& name : call.host.failover().master_names)
+    for (const auto& name : failover.master_names)
       names.items.push_back(reply::bulk(name));
     return call.done(reply::array({reply::bulk("sentinel"), std::move(names)}));
   }
   call.done(
-    is_cut_off(call.host, call.client.database)
+    failover.is_cut_off(call.client.database)
       ? reply::array({reply::bulk("slave"), reply::bulk("?"), reply::integer(0),
                       reply::bulk("connect"), reply::integer(-1)})
       : reply::array(
@@ -155,8 +157,8 @@ void role(redis_call& call) {
 } // namespace
 
 void add_sentinel_commands(command_rows& out) {
-  out.insert(out.end(), {{"sentinel", -2, flag::read, sentinel},
-                         {"role", 1, flag::read, role}});
+  out.insert(out.end(), {{"sentinel", -2, flag::read, handle<sentinel>},
+                         {"role", 1, flag::read, handle<role>}});
 }
 
 } // namespace covey::redis

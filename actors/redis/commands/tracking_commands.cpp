@@ -1,8 +1,10 @@
 // The subcommands of CLIENT that control client-side caching.
 
+#include "covey/actors/redis/commands/tracking_commands.hpp"
+
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/services/key_notifications.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 namespace covey::redis {
@@ -70,8 +72,9 @@ const char* tracking_conflict(const tracking_options& next,
 }
 
 /// Returns an error, or nil.
-reply check_tracking(redis_call& call, const tracking_options& options) {
-  const auto* state = call.host.pubsub().tracking().find(call.client.id);
+reply check_tracking(redis_call& call, client_tracking& tracking,
+                     const tracking_options& options) {
+  const auto* state = tracking.find(call.client.id);
   if (const auto* error = tracking_conflict(
         options, state != nullptr ? &state->options : nullptr))
     return reply::error(error);
@@ -88,19 +91,18 @@ reply check_tracking(redis_call& call, const tracking_options& options) {
 
 /// Replies once the leaders report their changes, so that the client's first
 /// reads are not invalidated at once.
-void begin_tracking(redis_host& host, uint64_t client, tracking_options options,
-                    reply_to done) {
+void begin_tracking(redis_host& host, client_tracking& tracking,
+                    uint64_t client, tracking_options options, reply_to done) {
   host.workers().call<bool>(
     port_workers::first,
-    [](redis_host& first, const result_to<bool>& respond) {
-      first.pubsub().changes().start_tracking([respond] {
+    [](key_notifications& first, const result_to<bool>& respond) {
+      first.start_tracking([respond] {
         respond(true);
       });
     },
-    [&host, client, options = std::move(options),
+    [&tracking, client, options = std::move(options),
      done = std::move(done)](bool) {
-      auto has_room = host.sessions().count(client) == 0
-                      || host.pubsub().tracking().start(client, options);
+      auto has_room = tracking.start(client, options);
       done(has_room ? reply::ok()
                     : out_of_memory("OOM the node tracks too many prefixes, so "
                                     "tracking is off: use fewer prefixes"));
@@ -109,7 +111,8 @@ void begin_tracking(redis_host& host, uint64_t client, tracking_options options,
 
 } // namespace
 
-void set_tracking(redis_call& call) {
+void set_tracking(redis_call& call, client_tracking& tracking,
+                  tracking_redirects& redirects) {
   auto& host = call.host;
   if (call.connection == nullptr)
     return call.done(reply::error(not_in_transaction));
@@ -117,35 +120,36 @@ void set_tracking(redis_call& call) {
   tracking_options options;
   auto error = parse_tracking(call.arguments, options);
   if (!error.is_error() && mode != "off")
-    error = mode == "on" ? check_tracking(call, options)
+    error = mode == "on" ? check_tracking(call, tracking, options)
                          : reply::error(core::syntax_error);
   if (error.is_error())
     return call.done(std::move(error));
   if (mode == "off") {
-    host.pubsub().tracking().stop(call.client.id);
+    tracking.stop(call.client.id);
     return call.done(reply::ok());
   }
   if (options.is_broadcast && options.prefixes.empty())
     options.prefixes.emplace();
   if (options.redirect.client == 0)
-    return begin_tracking(host, call.client.id, std::move(options),
+    return begin_tracking(host, tracking, call.client.id, std::move(options),
                           std::move(call.done));
-  find_target(
-    host, options.redirect.client, call.client.rights->user(),
-    [&host, client = call.client.id, options, done = std::move(call.done)](
-      std::optional<tracking_target> found) mutable {
+  redirects.find_target(
+    options.redirect.client, call.client.rights->user(),
+    [&host, &tracking, client = call.client.id, options,
+     done
+     = std::move(call.done)](std::optional<tracking_target> found) mutable {
       if (!found)
         return done(reply::error(
           "ERR The client ID you want redirect to does not exist"));
       options.redirect = *found;
-      begin_tracking(host, client, options, done);
+      begin_tracking(host, tracking, client, options, done);
     });
 }
 
-reply set_caching(redis_call& call) {
+reply set_caching(redis_call& call, client_tracking& tracking) {
   if (call.connection == nullptr)
     return reply::error(not_in_transaction);
-  auto* state = call.host.pubsub().tracking().find(call.client.id);
+  auto* state = tracking.find(call.client.id);
   if (state == nullptr)
     return reply::error(
       "ERR CLIENT CACHING can be called only when the client is in tracking "
@@ -163,15 +167,15 @@ reply set_caching(redis_call& call) {
   return reply::ok();
 }
 
-reply tracking_redirect(redis_call& call) {
-  const auto* state = call.host.pubsub().tracking().find(call.client.id);
+reply tracking_redirect(redis_call& call, client_tracking& tracking) {
+  const auto* state = tracking.find(call.client.id);
   return reply::integer(state != nullptr
                           ? static_cast<int64_t>(state->options.redirect.client)
                           : -1);
 }
 
-reply tracking_info(redis_call& call) {
-  const auto* state = call.host.pubsub().tracking().find(call.client.id);
+reply tracking_info(redis_call& call, client_tracking& tracking) {
+  const auto* state = tracking.find(call.client.id);
   auto flags = reply::set({reply::bulk(state != nullptr ? "on" : "off")});
   auto prefixes = reply::array();
   if (state != nullptr) {
@@ -183,14 +187,14 @@ reply tracking_info(redis_call& call) {
           {options.opts_out, "optout"},
           {options.opts_out && state->has_exception, "caching-no"},
           {options.skips_own_writes, "noloop"},
-          {state->is_redirect_broken, "broken_redirect"}})
+          {options.redirect.is_broken, "broken_redirect"}})
       if (is_set)
         flags.items.push_back(reply::bulk(name));
     for (const auto& prefix : options.prefixes)
       prefixes.items.push_back(reply::bulk(prefix));
   }
   return reply::map({reply::bulk("flags"), std::move(flags),
-                     reply::bulk("redirect"), tracking_redirect(call),
+                     reply::bulk("redirect"), tracking_redirect(call, tracking),
                      reply::bulk("prefixes"), std::move(prefixes)});
 }
 

@@ -1,6 +1,9 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH.
 
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/commands/partition_commands.hpp"
+#include "covey/actors/redis/commands/redis_transaction.hpp"
 #include "covey/actors/redis/services/port_access.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -48,9 +51,8 @@ bool selects_linearizable(redis_host& host, const redis_request& x) {
 /// Checks the rights again, because they may have changed since the commands
 /// were queued. Returns an error, or logs the administrative commands.
 std::optional<reply>
-authorize_queue(const redis_call& call,
+authorize_queue(const redis_call& call, const port_access& access,
                 const std::vector<redis_request>& requests) {
-  const auto& access = call.host.access();
   auto database = call.client.database;
   for (const auto& x : requests) {
     if (auto error = access.refusal(call.client, x, database))
@@ -76,7 +78,8 @@ void multi(redis_call& call) {
   call.done(reply::ok());
 }
 
-void exec(redis_call& call) {
+void exec(redis_call& call, const port_access& access, command_runner& runner,
+          script_calls& scripts, message_publisher& publisher) {
   auto& connection = *call.connection;
   if (!connection.multi.is_open()) {
     call.done(reply::error("ERR EXEC without MULTI"));
@@ -89,7 +92,7 @@ void exec(redis_call& call) {
       "EXECABORT Transaction discarded because of previous errors."));
     return;
   }
-  if (auto error = authorize_queue(call, *requests)) {
+  if (auto error = authorize_queue(call, access, *requests)) {
     call.done(std::move(*error));
     return;
   }
@@ -105,7 +108,8 @@ void exec(redis_call& call) {
     return;
   }
   if (at_leader) {
-    exec_at_leader(call, std::move(*requests), watched);
+    exec_at_leader(call, {runner, scripts, publisher}, std::move(*requests),
+                   watched);
     return;
   }
   if (std::any_of(requests->begin(), requests->end(), [&](const auto& x) {
@@ -116,8 +120,8 @@ void exec(redis_call& call) {
     return;
   }
   auto transaction = std::make_shared<redis_transaction>(
-    call.host, connection.shared_client(), std::move(*requests),
-    std::move(call.done));
+    call.host, runner, scripts, connection.shared_client(),
+    std::move(*requests), std::move(call.done));
   if (watched.versions.empty())
     transaction->run();
   else
@@ -189,14 +193,14 @@ void unwatch(redis_call& call) {
 } // namespace
 
 void add_transaction_commands(command_rows& out) {
-  out.insert(
-    out.end(),
-    {{"multi", 1, flag::no_queue | flag::keeps_caching, multi},
-     {"exec", 1, flag::no_queue | flag::exclusive | flag::runs_queue, exec},
-     {"discard", 1, flag::no_queue, discard},
-     {"watch", -2, flag::no_queue | flag::exclusive | flag::watches, watch_keys,
-      core::all_keys},
-     {"unwatch", 1, flag::read, unwatch}});
+  out.insert(out.end(),
+             {{"multi", 1, flag::no_queue | flag::keeps_caching, multi},
+              {"exec", 1, flag::no_queue | flag::exclusive | flag::runs_queue,
+               handle<exec>},
+              {"discard", 1, flag::no_queue, discard},
+              {"watch", -2, flag::no_queue | flag::exclusive | flag::watches,
+               watch_keys, core::all_keys},
+              {"unwatch", 1, flag::read, unwatch}});
 }
 
 } // namespace covey::redis

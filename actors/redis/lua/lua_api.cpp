@@ -2,8 +2,6 @@
 
 #include "covey/actors/redis/lua/lua_functions.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/services/port_monitor.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -74,10 +72,12 @@ int acl_check_cmd(lua_State* lua) {
   auto& line = client_of(lua).line;
   if (const auto* error = read_line(lua, line))
     return raise(lua, error);
-  const auto* spec = redis_commands().find(line.front());
+  const auto* commands = client_of(lua).commands;
+  const auto* spec
+    = commands != nullptr ? commands->find(line.front()) : nullptr;
   if (spec == nullptr)
     return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
-  const auto* rule = redis_rules().find(*spec, line);
+  const auto* rule = commands->rules().find(*spec, line);
   auto need = rule != nullptr ? rule->need : core::command_need::cluster_admin;
   lua_pushboolean(lua, core::script_meets(client_of(lua).source, need) ? 1 : 0);
   return 1;
@@ -177,7 +177,7 @@ void open_redis_api(lua_State* lua, script_client& client) {
     lua_pushinteger(lua, value);
     lua_setfield(lua, -2, name);
   }
-  lua_pushstring(lua, redis_version);
+  lua_pushstring(lua, core::redis_version);
   lua_setfield(lua, -2, "REDIS_VERSION");
   // Valkey's name for it.
   lua_pushvalue(lua, -1);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/redis/command_catalog.hpp"
 #include "covey/core/values/reply.hpp"
 
 #include <functional>
@@ -18,7 +19,8 @@ using script_command_runner
 
 /// The running script's connection to the data.
 struct script_client {
-  /// Null while a library is being loaded.
+  /// Both are null while a library is being loaded.
+  const core::command_catalog* commands = nullptr;
   const script_command_runner* run = nullptr;
   bool reads_only = false;
   std::string_view source{};

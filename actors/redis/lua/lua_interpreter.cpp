@@ -353,7 +353,8 @@ script_outcome interpreter::run(const script_request& request) {
   if (request.reads_only && x->header.size > 0 && !no_writes)
     return {reply::error(
       "ERR Can not execute a script with write flag using *_ro command.")};
-  client_ = {&request.run, request.reads_only || no_writes, request.line[1]};
+  client_ = {&request.commands, &request.run, request.reads_only || no_writes,
+             request.line[1]};
   random_ = request.random;
   error_position_.source = nullptr;
   auto code = call(*x, request);

@@ -23,6 +23,8 @@ struct script_limits {
 };
 
 struct script_request {
+  /// For redis.acl_check_cmd.
+  const core::command_catalog& commands;
   /// The command name, the source, a valid number of keys, the keys and the
   /// arguments.
   const std::vector<std::string>& line;

@@ -1,7 +1,9 @@
+
+
 #include "covey/actors/redis/services/blocked_clients.hpp"
 
-#include "covey/actors/redis/base/port_workers.hpp"
-#include "covey/actors/redis/session/connection_state.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
+#include "covey/actors/redis/services/blocking_commands.hpp"
 
 namespace covey::redis {
 
@@ -15,36 +17,36 @@ size_t waited_key_bytes(std::string_view key) {
 
 } // namespace
 
-void blocked_clients::run(redis_call& call, const key_group& keys) {
+void blocked_clients::run(const redis_client& client,
+                          const core::command_spec& spec,
+                          std::vector<std::string> line, const key_group& keys,
+                          bool may_wait, reply_to done) {
   size_t bytes = 0;
-  for (auto key : call.spec->keys_in(call.arguments))
+  for (auto key : spec.keys_in(line))
     bytes += waited_key_bytes(key);
   auto charge = host_.memory().charge();
   charge.resize(bytes);
-  const auto& user = call.client.login.memory;
+  const auto& user = client.login.memory;
   core::answer_charge user_charge{user, bytes};
   if (!host_.memory().admits_wait(bytes, user.get())) {
     charge.resize(0);
-    return call.done(out_of_memory());
+    return done(out_of_memory());
   }
-  auto id = call.client.id;
-  auto may_wait
-    = call.connection == nullptr || !call.connection->has_ended_input;
+  auto id = client.id;
   blocking_command command{id,
-                           scope_of(host_, call.client).keyspace,
+                           scope_of(host_, client).keyspace,
                            keys,
-                           call.spec,
-                           std::move(call.arguments),
-                           holds_requests(call.client)};
+                           &spec,
+                           std::move(line),
+                           holds_requests(client)};
   clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});
   host_.workers().call<core::reply>(
     port_workers::first,
-    [command = std::move(command), may_wait](redis_host& host,
+    [command = std::move(command), may_wait](blocking_commands& first,
                                              reply_to respond) mutable {
-      host.blocked().commands.run(std::move(command), may_wait,
-                                  std::move(respond));
+      first.run(std::move(command), may_wait, std::move(respond));
     },
-    [this, id, done = std::move(call.done)](core::reply x) {
+    [this, id, done = std::move(done)](core::reply x) {
       clients_.erase(id);
       done(std::move(x));
     });
@@ -52,10 +54,10 @@ void blocked_clients::run(redis_call& call, const key_group& keys) {
 
 void blocked_clients::unblock(uint64_t client, core::reply why) {
   if (contains(client))
-    host_.workers().post(port_workers::first,
-                         [client, why = std::move(why)](redis_host& host) {
-                           host.blocked().commands.unblock(client, why);
-                         });
+    host_.workers().post(port_workers::first, [client, why = std::move(why)](
+                                                blocking_commands& first) {
+      first.unblock(client, why);
+    });
 }
 
 } // namespace covey::redis

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/services/blocking_commands.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 
 #include <unordered_map>
 
@@ -12,20 +12,18 @@ namespace covey::redis {
 /// waiters of a key in one order.
 class blocked_clients {
 public:
-  /// `now_ms` is monotonic.
-  blocked_clients(redis_host& host, std::function<uint64_t()> now_ms)
-    : commands(host, std::move(now_ms)), host_(host) {}
+  explicit blocked_clients(redis_host& host) : host_(host) {}
 
-  /// The command is valid, and its client runs no other.
-  void run(redis_call& call, const key_group& keys);
+  /// The request is valid, and its client runs no other. Unless it `may_wait`,
+  /// it ends after one attempt.
+  void run(const redis_client& client, const core::command_spec& spec,
+           std::vector<std::string> line, const key_group& keys, bool may_wait,
+           reply_to done);
   /// Ends the wait of a client of this worker with `why`, now or later.
   void unblock(uint64_t client, core::reply why = core::reply::null_array());
   bool contains(uint64_t client) const {
     return clients_.count(client) != 0;
   }
-
-  /// Empty except on the first worker.
-  blocking_commands commands;
 
 private:
   struct wait_memory {

@@ -1,6 +1,7 @@
+
 #include "covey/actors/redis/services/blocking_commands.hpp"
 
-#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/base/request_hold.hpp"
 #include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -60,8 +61,7 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
                                       : attempt({id});
   auto events = take_events(response);
   auto blocks = std::exchange(events.blocks, {});
-  // A blocking command publishes nothing that its reply would have to wait for.
-  host_.pubsub().dispatch(x.keyspace, std::move(events), [] {});
+  deliver(x.keyspace, std::move(events.wakes));
   auto replies
     = core::decode_reply(response.reply.view()).value_or(core::reply{});
   auto result = replies.items.empty() ? error_of(response.failure())
@@ -104,6 +104,22 @@ void blocking_commands::finish(waiter_id id, core::reply x) {
       [](client_answer&) {});
   attempt(queues_.remove(id));
   ended.done(std::move(x));
+}
+
+void blocking_commands::deliver(uint32_t keyspace,
+                                std::vector<core::wake_notice> wakes) {
+  if (wakes.empty())
+    return;
+  host_.workers().post(
+    port_workers::first,
+    [keyspace, wakes = std::move(wakes)](blocking_commands& first) {
+      for (const auto& x : wakes)
+        if (x.member == first.host_.self())
+          first.wake(keyspace, x.key);
+        else
+          first.streams_.send(static_cast<core::message_bus::peer_id>(x.member),
+                              {core::bus_kind::wake, keyspace, x.key, {}});
+    });
 }
 
 void blocking_commands::wake(uint32_t keyspace, std::string_view key) {

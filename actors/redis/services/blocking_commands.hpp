@@ -2,7 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
+#include "covey/core/redis/pubsub/message_streams.hpp"
 #include "covey/core/redis/wait_queues.hpp"
 
 namespace covey::redis {
@@ -25,12 +26,16 @@ struct blocking_command {
 class blocking_commands {
 public:
   /// `now_ms` is monotonic.
-  blocking_commands(redis_host& host, std::function<uint64_t()> now_ms)
-    : host_(host), now_ms_(std::move(now_ms)) {}
+  blocking_commands(redis_host& host, core::message_streams& streams,
+                    std::function<uint64_t()> now_ms)
+    : host_(host), streams_(streams), now_ms_(std::move(now_ms)) {}
 
   /// The client runs no other command. Unless it `may_wait`, the command ends
   /// after one attempt.
   void run(blocking_command command, bool may_wait, reply_to done);
+  /// For any worker. Passes the notices of a committed operation to their
+  /// nodes.
+  void deliver(uint32_t keyspace, std::vector<core::wake_notice> wakes);
   void wake(uint32_t keyspace, std::string_view key);
   /// Ends the client's wait with `why`. Returns false if it is not waiting.
   bool unblock(uint64_t client, core::reply why);
@@ -59,6 +64,7 @@ private:
   void finish(waiter_id id, core::reply x);
 
   redis_host& host_;
+  core::message_streams& streams_;
   std::function<uint64_t()> now_ms_;
   core::wait_queues queues_;
   std::unordered_map<waiter_id, waiter> waiters_;

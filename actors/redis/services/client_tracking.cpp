@@ -1,10 +1,8 @@
+
 #include "covey/actors/redis/services/client_tracking.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 namespace covey::redis {
@@ -18,21 +16,26 @@ constexpr size_t max_stale_keys = 20'000;
 
 } // namespace
 
-client_tracking::client_tracking(redis_host& host, size_t table_bytes)
-  : host_(host), table_(table_bytes) {}
+client_tracking::client_tracking(redis_host& host, client_directory& links,
+                                 tracking_redirects& redirects)
+  : host_(host), links_(links), redirects_(redirects),
+    table_(host.shared().tracking_table_bytes) {}
 
-client_tracking::client_state* client_tracking::find(uint64_t client) {
+client_tracking::tracker* client_tracking::find(uint64_t client) {
   auto i = clients_.find(client);
   return i != clients_.end() ? &i->second : nullptr;
 }
 
 bool client_tracking::start(uint64_t client, tracking_options options) {
+  // The client may have gone while its command waited.
+  if (links_.find(client) == nullptr)
+    return true;
   auto [i, is_new] = clients_.try_emplace(client);
   host_.shared().tracking_clients += is_new ? 1 : 0;
   auto& state = i->second;
   options.prefixes.merge(state.options.prefixes);
   state.options = std::move(options);
-  state.is_redirect_broken = false;
+  redirects_.add(client, state.options.redirect);
   for (const auto& prefix : state.options.prefixes)
     if (!table_.add_prefix(client, prefix)) {
       stop(client);
@@ -46,20 +49,21 @@ void client_tracking::stop(uint64_t client) {
   if (!stopped)
     return;
   --host_.shared().tracking_clients;
+  redirects_.remove(client);
   for (const auto& prefix : stopped.mapped().options.prefixes)
     table_.remove_prefix(client, prefix);
 }
 
-void client_tracking::note_command(const connection_state& connection,
+void client_tracking::note_command(const redis_client& client,
                                    const redis_request& request,
+                                   const std::vector<redis_request>& queued,
                                    uint64_t number) {
-  const auto& client = connection.client;
   auto* state = find(client.id);
   if (state == nullptr)
     return;
   if (request.spec->has(flag::runs_queue)) {
     auto database = client.database;
-    for (const auto& x : connection.multi.requests()) {
+    for (const auto& x : queued) {
       note_keys(client, x, database, number);
       database = database_after(host_, x, database);
     }
@@ -147,22 +151,22 @@ void client_tracking::mark_stale(uint64_t client,
 void client_tracking::release(uint64_t client) {
   auto* state = find(client);
   while (state != nullptr && !state->blocking_reads.empty()
-         && host_.sessions().at(client)->has_answered(
+         && links_.at(client).has_answered(
            state->blocking_reads.front().awaited_end)) {
     for (const auto& key : state->blocking_reads.front().keys)
       mark_stale(client, key);
     state->blocking_reads.pop_front();
   }
-  while (state != nullptr && !state->waiting.empty()
-         && host_.sessions().at(client)->has_answered(
-           state->waiting.front().awaited_end)) {
+  while (
+    state != nullptr && !state->waiting.empty()
+    && links_.at(client).has_answered(state->waiting.front().awaited_end)) {
     auto next = std::move(state->waiting.front().keys);
     state->waiting.pop_front();
     state->waiting_keys -= next.size();
     auto keys = next.empty() ? reply{} : reply::array();
     for (auto& key : next)
       keys.items.push_back(reply::bulk(std::move(key)));
-    send_invalidation(host_, client, state->options.redirect, std::move(keys));
+    redirects_.send(client, std::move(keys));
   }
 }
 
@@ -188,8 +192,8 @@ void client_tracking::invalidate(uint32_t keyspace,
       if (state == nullptr)
         continue;
       // An invalidation must not reveal the keys of other users.
-      if (host_.sessions().at(id)->client().rights->may().has(
-            core::keyspace_right::read, name)) {
+      if (links_.at(id).client().rights->may().has(core::keyspace_right::read,
+                                                   name)) {
         mark_stale(id, x.key);
         affected.insert(id);
       } else if (!state->options.is_broadcast) {

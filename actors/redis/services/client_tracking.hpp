@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/actors/redis/base/redis_request.hpp"
 #include "covey/actors/redis/services/tracking_redirects.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
 #include "covey/core/linearizable/rows/key_change.hpp"
 #include "covey/core/redis/pubsub/tracking_table.hpp"
 
@@ -32,11 +32,10 @@ public:
     /// Empty: all keys.
     std::vector<std::string> keys;
   };
-  struct client_state {
+  struct tracker {
     tracking_options options;
     /// CLIENT CACHING has preceded the next command or transaction.
     bool has_exception = false;
-    bool is_redirect_broken = false;
     /// The client has read a key since its cache was last emptied.
     bool has_keys = false;
     /// The number of the last tracked read, plus 1.
@@ -48,20 +47,22 @@ public:
     std::deque<invalidation> blocking_reads{};
   };
 
-  client_tracking(redis_host& host, size_t table_bytes);
+  client_tracking(redis_host& host, client_directory& links,
+                  tracking_redirects& redirects);
 
   bool empty() const {
     return clients_.empty();
   }
   /// Null unless the client is tracking.
-  client_state* find(uint64_t client);
+  tracker* find(uint64_t client);
   /// Keeps the client's earlier prefixes. Returns false if there are too many.
   bool start(uint64_t client, tracking_options options);
   void stop(uint64_t client);
 
-  /// The connection is about to run `request` as its command with that number.
-  void note_command(const connection_state& connection,
-                    const redis_request& request, uint64_t number);
+  /// The client is about to run `request` as its command with that number.
+  /// `queued` has the commands of its open transaction.
+  void note_command(const redis_client& client, const redis_request& request,
+                    const std::vector<redis_request>& queued, uint64_t number);
   /// Sends the client's invalidations whose reads have been answered.
   void release(uint64_t client);
   void invalidate(uint32_t keyspace,
@@ -77,14 +78,10 @@ private:
   void mark_stale(uint64_t client, std::optional<std::string_view> key);
 
   redis_host& host_;
+  client_directory& links_;
+  tracking_redirects& redirects_;
   core::tracking_table table_;
-  std::unordered_map<uint64_t, client_state> clients_;
+  std::unordered_map<uint64_t, tracker> clients_;
 };
-
-/// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
-void set_tracking(redis_call& call);
-core::reply set_caching(redis_call& call);
-core::reply tracking_redirect(redis_call& call);
-core::reply tracking_info(redis_call& call);
 
 } // namespace covey::redis

@@ -1,10 +1,6 @@
-#include "covey/actors/redis/services/cluster_surveys.hpp"
 
-#include "covey/actors/redis/commands/client_command.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/tracking_redirects.hpp"
-#include "covey/actors/redis/session/script_lookup.hpp"
-#include "covey/core/redis/arguments.hpp"
+
+#include "covey/actors/redis/services/cluster_surveys.hpp"
 
 namespace covey::redis {
 
@@ -14,40 +10,6 @@ constexpr uint64_t survey_timeout_us = 1'000'000;
 
 } // namespace
 
-void cluster_surveys::report(const std::vector<std::string>& line,
-                             const std::string& keyspace, reply_to done) {
-  auto survey = std::make_shared<const core::subscription_survey>(line);
-  host_.workers().gather<core::reply>(
-    [survey, keyspace](redis_host& host) {
-      return host.pubsub().subscribers().report(*survey, keyspace);
-    },
-    [done = std::move(done)](std::vector<core::reply> parts) {
-      done(core::subscription_survey::combine(std::move(parts)));
-    });
-}
-
-void cluster_surveys::run(const std::vector<std::string>& line,
-                          const std::string& keyspace, bool asks_peers,
-                          reply_to done) {
-  report(line, keyspace,
-         [this, line, keyspace, asks_peers,
-          done = std::move(done)](core::reply own) {
-           auto survey = std::make_shared<core::subscription_survey>(line);
-           auto is_complete = !asks_peers || own.is_error();
-           survey->add(std::move(own));
-           if (is_complete)
-             return done(survey->result());
-           ask_peers(
-             line, keyspace,
-             [survey](core::reply x) {
-               survey->add(std::move(x));
-             },
-             [survey, done] {
-               done(survey->result());
-             });
-         });
-}
-
 void cluster_surveys::ask_peers(const std::vector<std::string>& line,
                                 const std::string& keyspace, reply_to add,
                                 std::function<void()> done,
@@ -55,12 +17,12 @@ void cluster_surveys::ask_peers(const std::vector<std::string>& line,
   auto timeout_us = wait_for_all_us != 0 ? wait_for_all_us : survey_timeout_us;
   open_survey x{
     {}, host_.now_us() + timeout_us, std::move(add), std::move(done)};
-  auto query = core::encode(line);
+  auto bytes = core::encode(line);
   // Random, so that a response from before a restart matches nothing.
   auto id = host_.random();
   if (surveys_.count(id) == 0)
     for (auto peer : bus_.peers())
-      if (bus_.send(peer, {core::bus_kind::query, id, keyspace, query}))
+      if (bus_.send(peer, {core::bus_kind::query, id, keyspace, bytes}))
         x.awaited.insert(peer);
   for (core::member_index m = 0;
        wait_for_all_us != 0 && m < host_.view().members(); ++m)
@@ -83,15 +45,7 @@ void cluster_surveys::handle_query(peer_id from, const core::bus_record& x) {
     is_responding_ = false;
     bus_.send(from, {core::bus_kind::response, id, {}, core::encode(own)});
   };
-  auto command = line->size() > 1 ? core::lower(line->front()) : "";
-  if (command == "client")
-    run_client_query(host_, *line, respond);
-  else if (command == redirect_query)
-    accept_redirect(host_, from, *line, respond);
-  else if (command == "script")
-    run_script_query(host_, *line, respond);
-  else
-    report(*line, std::string{x.name}, respond);
+  answer_({from, std::move(*line), std::string{x.name}}, std::move(respond));
 }
 
 void cluster_surveys::handle_response(peer_id from, const core::bus_record& x) {
@@ -120,13 +74,13 @@ void find_at_peers(redis_host& host, std::vector<std::string> line,
                    reply_to done) {
   host.workers().call<core::reply>(
     port_workers::first,
-    [line = std::move(line)](redis_host& first, const reply_to& respond) {
+    [line = std::move(line)](cluster_surveys& first, const reply_to& respond) {
       auto finish =
         [respond, is_open = std::make_shared<bool>(true)](core::reply x = {}) {
           if (std::exchange(*is_open, false))
             respond(std::move(x));
         };
-      first.pubsub().surveys().ask_peers(
+      first.ask_peers(
         line, {},
         [finish](core::reply x) {
           if (!x.items.empty())
@@ -141,9 +95,9 @@ void tell_peers(redis_host& host, std::vector<std::string> line,
                 uint64_t wait_for_all_us, std::function<void()> done) {
   host.workers().call<bool>(
     port_workers::first,
-    [line = std::move(line), wait_for_all_us](redis_host& first,
+    [line = std::move(line), wait_for_all_us](cluster_surveys& first,
                                               const result_to<bool>& respond) {
-      first.pubsub().surveys().ask_peers(
+      first.ask_peers(
         line, {}, [](const core::reply&) {},
         [respond] {
           respond(true);

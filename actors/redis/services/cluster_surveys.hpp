@@ -1,4 +1,4 @@
-// Asks all workers and all nodes, for PUBSUB, CLIENT, SCRIPT and FUNCTION.
+// Asks all other nodes, for PUBSUB, CLIENT, SCRIPT and FUNCTION.
 
 #pragma once
 
@@ -14,13 +14,21 @@ class cluster_surveys {
 public:
   using peer_id = core::message_bus::peer_id;
 
-  cluster_surveys(redis_host& host, core::message_bus& bus)
-    : host_(host), bus_(bus) {}
+  struct query {
+    peer_id from = 0;
+    std::vector<std::string> line;
+    std::string keyspace;
+  };
+  /// Passes this node's reply to the function, now or later.
+  using answer_function = std::function<void(const query&, reply_to)>;
 
-  /// Runs PUBSUB. Unless `keyspace` is empty, it covers only the subscriptions
-  /// made there.
-  void run(const std::vector<std::string>& line, const std::string& keyspace,
-           bool asks_peers, reply_to done);
+  cluster_surveys(redis_host& host, core::message_bus& bus,
+                  answer_function answer)
+    : host_(host), bus_(bus), answer_(std::move(answer)) {}
+
+  port_workers& workers() const {
+    return host_.workers();
+  }
   /// Passes each peer's reply for `line` to `add`. Calls `done` after the last
   /// one, or after a second. With `wait_for_all_us`, that is the timeout, and a
   /// member that is not connected counts as a peer that does not reply.
@@ -43,13 +51,11 @@ private:
     std::function<void()> done;
   };
 
-  /// Passes this node's report to `done`.
-  void report(const std::vector<std::string>& line, const std::string& keyspace,
-              reply_to done);
   void finish(uint64_t id);
 
   redis_host& host_;
   core::message_bus& bus_;
+  answer_function answer_;
   std::unordered_map<uint64_t, open_survey> surveys_;
   bool is_responding_ = false;
 };

@@ -1,8 +1,6 @@
-#include "covey/actors/redis/services/command_feed.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+
+#include "covey/actors/redis/services/command_feed.hpp"
 
 namespace covey::redis {
 
@@ -76,9 +74,9 @@ bool command_feed::flush() {
   for (uint32_t i = 0; i < host_.workers().count(); ++i) {
     auto bytes = lines ? lines->size() : 0;
     transit += bytes;
-    host_.workers().post(i, [lines, bytes](redis_host& worker) {
-      worker.shared().monitor_transit_bytes -= bytes;
-      worker.monitor().commands.deliver(lines);
+    host_.workers().post(i, [lines, bytes](command_feed& there) {
+      there.host_.shared().monitor_transit_bytes -= bytes;
+      there.deliver(lines);
     });
   }
   return true;
@@ -87,10 +85,10 @@ bool command_feed::flush() {
 void command_feed::deliver(const std::shared_ptr<const std::string>& lines) {
   if (monitors_.empty())
     return;
-  auto message = host_.pubsub().subscribers().share(lines ? *lines : "");
+  auto message = clients_.share(lines ? *lines : "");
   for (auto id : std::set{monitors_}) {
-    auto* session = host_.sessions().at(id);
-    if (!lines || session->unsent().backlog() >= host_.most_answer_bytes())
+    auto* session = &clients_.at(id);
+    if (!lines || session->backlog() >= host_.most_answer_bytes())
       session->kill("the monitor has too many unread commands");
     else
       session->deliver(message);

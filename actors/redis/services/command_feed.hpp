@@ -2,19 +2,20 @@
 
 #pragma once
 
+#include "covey/actors/redis/base/client_directory.hpp"
 #include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
 
 #include <set>
 
 namespace covey::redis {
 
-struct redis_request;
-
 /// Each worker has one. Commands never wait for a monitor; one that falls
 /// behind is disconnected.
 class command_feed {
 public:
-  explicit command_feed(redis_host& host) : host_(host) {}
+  command_feed(redis_host& host, client_directory& clients)
+    : host_(host), clients_(clients) {}
 
   void add(uint64_t client);
   void remove(uint64_t client);
@@ -32,6 +33,7 @@ private:
   void deliver(const std::shared_ptr<const std::string>& lines);
 
   redis_host& host_;
+  client_directory& clients_;
   std::set<uint64_t> monitors_;
   std::string lines_;
 };

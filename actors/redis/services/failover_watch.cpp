@@ -1,10 +1,9 @@
+
 #include "covey/actors/redis/services/failover_watch.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/base/request_hold.hpp"
 
 #include <algorithm>
@@ -22,14 +21,6 @@ constexpr uint64_t min_connection_us = 1'000'000;
 /// command.
 constexpr uint64_t min_silence_us = 1'000'000;
 
-/// Whether a new connection could take the place of this one: it has no
-/// unanswered or partly received command, and no MULTI or WATCH.
-bool is_at_rest(const redis_session& x) {
-  const auto& state = x.state();
-  return x.is_idle() && x.input_bytes() == 0 && state.parsed_bytes == 0
-         && !state.multi.is_open() && state.watched.size() == 0;
-}
-
 } // namespace
 
 reachable_members reachable_for(const redis_host& host, uint32_t keyspace) {
@@ -40,30 +31,20 @@ reachable_members reachable_for(const redis_host& host, uint32_t keyspace) {
   return result;
 }
 
-bool is_cut_off(redis_host& host, size_t database) {
-  if (!host.failover().is_in_minority())
+bool failover_watch::is_cut_off(size_t database) const {
+  if (!is_in_minority_)
     return false;
-  auto scope = keyspace_of(host, database).scope();
-  return is_cut_off(reachable_for(host, scope.keyspace), scope);
+  auto scope = keyspace_of(host_, database).scope();
+  return covey::is_cut_off(reachable_for(host_, scope.keyspace), scope);
 }
 
-bool must_leave(redis_host& host, size_t database) {
-  return host.failover().closes_connections
-         && has_leaders(host, host.keyspace_id_of(database))
-         && is_cut_off(host, database);
-}
-
-void disconnect(redis_call& call) {
-  if (call.connection == nullptr)
-    return call.done(
-      error_of({errc::unavailable, false,
-                "this node cannot reach a majority; use another node"}));
-  call.connection->closing = true;
-  call.done(no_reply());
+bool failover_watch::must_leave(size_t database) const {
+  return closes_connections
+         && has_leaders(host_, host_.keyspace_id_of(database))
+         && is_cut_off(database);
 }
 
 void failover_watch::tick() {
-  redirects.tick();
   auto now_us = host_.now_us();
   if (now_us < next_check_us_)
     return;
@@ -97,13 +78,13 @@ bool failover_watch::tolerates_minority(const redis_client& client) const {
 
 void failover_watch::close_connections() {
   std::map<size_t, std::optional<bool>> leaves;
-  std::vector<std::shared_ptr<port_session>> closed;
+  std::vector<std::shared_ptr<client_link>> closed;
   auto now_us = host_.now_us();
-  for (const auto& [id, session] : host_.sessions()) {
+  for (const auto& [id, session] : clients_.all()) {
     const auto& state = session->state();
     auto& verdict = leaves[state.client.database];
     if (!verdict)
-      verdict = must_leave(host_, state.client.database);
+      verdict = must_leave(state.client.database);
     if (!*verdict || state.closing
         || now_us < state.opened_us + min_connection_us
         || tolerates_minority(state.client))
@@ -112,10 +93,10 @@ void failover_watch::close_connections() {
     // client that has come back has no other node, and only a few retries. A
     // subscriber would miss the messages that are sent while it reconnects.
     if (!waits_out_stall(state.client)
-        || (state.opened_us <= *trusted_until_us_ && is_at_rest(*session)
+        || (state.opened_us <= *trusted_until_us_ && session->is_at_rest()
             && now_us >= state.answered_us + min_silence_us
-            && !host_.pubsub().subscriptions().contains(state.client.id)))
-      closed.push_back(session->shared_from_this());
+            && !subscriptions_.contains(state.client.id)))
+      closed.push_back(session->retain());
   }
   for (const auto& session : closed)
     session->drain();
@@ -134,14 +115,14 @@ void failover_watch::follow_role() {
 void failover_watch::close_outdated_connections() {
   auto is_overdue = host_.now_us() >= *role_changed_us_ + core::request_hold_us;
   auto has_spared = false;
-  std::vector<std::shared_ptr<port_session>> closed;
-  for (const auto& [id, session] : host_.sessions()) {
+  std::vector<std::shared_ptr<client_link>> closed;
+  for (const auto& [id, session] : clients_.all()) {
     const auto& state = session->state();
     if (state.client.is_on_sentinel_port || state.closing
         || state.opened_us > *role_changed_us_)
       continue;
-    if (is_overdue || !holds_requests(state.client) || is_at_rest(*session))
-      closed.push_back(session->shared_from_this());
+    if (is_overdue || !holds_requests(state.client) || session->is_at_rest())
+      closed.push_back(session->retain());
     else
       has_spared = true;
   }
@@ -165,7 +146,7 @@ void failover_watch::announce_master() {
     std::string text;
     for (auto word : words)
       text.append(text.empty() ? "" : " ").append(word);
-    host_.pubsub().publish_here(
+    publisher_.publish_here(
       {core::keyspace_id(host_.databases().front()), {channel, text}},
       [](int64_t) {});
   };

@@ -3,21 +3,28 @@
 
 #pragma once
 
-#include "covey/actors/redis/services/slot_redirects.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/services/message_publisher.hpp"
 
 namespace covey::redis {
 
 /// Each worker has one.
 class failover_watch {
 public:
-  explicit failover_watch(redis_host& host) : redirects(host), host_(host) {}
+  failover_watch(redis_host& host, client_directory& clients,
+                 const core::subscription_table& subscriptions,
+                 message_publisher& publisher)
+    : host_(host), clients_(clients), subscriptions_(subscriptions),
+      publisher_(publisher) {}
 
   void tick();
   /// The node has reached no majority for more than a moment.
   bool is_in_minority() const {
     return is_in_minority_;
   }
+  /// Whether this node cannot serve the database, and other nodes may.
+  bool is_cut_off(size_t database) const;
+  /// Whether clients of the database are disconnected because it is cut off.
+  bool must_leave(size_t database) const;
   /// Whether the client is served as if the node were in the majority: the
   /// other nodes may only be stalled, so its requests wait for them.
   bool waits_out_stall(const redis_client& client) const;
@@ -28,15 +35,13 @@ public:
   /// redis.close-when-cut-off.
   bool closes_connections = true;
   /// Only the master reports that role. StackExchange.Redis would otherwise
-  /// spread
-  /// its commands over all nodes, which reorders them.
+  /// spread its commands over all nodes, which reorders them.
   bool has_one_master = false;
   bool is_replica() const {
     return is_replica_;
   }
   /// The names under which sentinels list and announce the master.
   std::vector<std::string> master_names;
-  slot_redirects redirects;
 
 private:
   void close_connections();
@@ -46,6 +51,9 @@ private:
   void close_outdated_connections();
 
   redis_host& host_;
+  client_directory& clients_;
+  const core::subscription_table& subscriptions_;
+  message_publisher& publisher_;
   /// A start or a pause of this node looks like a partition until this time.
   std::optional<uint64_t> trusted_until_us_;
   uint64_t next_check_us_ = 0;
@@ -60,15 +68,5 @@ private:
 /// Judges the keyspace's partitions by their real voters, where those are
 /// known.
 reachable_members reachable_for(const redis_host& host, uint32_t keyspace);
-
-/// Whether this node cannot serve the database, and other nodes may.
-bool is_cut_off(redis_host& host, size_t database);
-
-/// Whether clients of the database are disconnected because it is cut off.
-bool must_leave(redis_host& host, size_t database);
-
-/// Closes the connection of `call` without a reply. Unlike an error, that makes
-/// every client library try its next address.
-void disconnect(redis_call& call);
 
 } // namespace covey::redis

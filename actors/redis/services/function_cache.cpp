@@ -1,7 +1,8 @@
+
 #include "covey/actors/redis/services/function_cache.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -19,15 +20,15 @@ uint64_t function_lease_us(const redis_host& host) {
   return host.view().spans_data_centres() ? 1'000'000 : 100'000;
 }
 
-void call_function_store(redis_host& host, uint32_t keyspace,
-                         std::vector<std::string> line, reply_to done) {
-  const auto& spec = *redis_commands().find(line.front());
+void function_cache::call_store(uint32_t keyspace,
+                                std::vector<std::string> line, reply_to done) {
+  const auto& spec = *commands_.find(line.front());
   // Held, because the clients of all ports share the reads of a catalog.
-  keyspace_client store{host, {keyspace, {}, true}};
+  keyspace_client store{host_, {keyspace, {}, true}};
   auto keys = store.group_keys();
   keys.add(core::function_catalog_key);
   line.emplace(line.begin() + 1, core::function_catalog_key);
-  store.call({procedure_for(spec), std::move(line),
+  store.call({commands_.procedure_for(spec), std::move(line),
               spec.writes ? call_access::updates_alone : call_access::reads,
               keys},
              std::move(done));
@@ -67,9 +68,8 @@ void function_cache::start_read(uint32_t keyspace) {
   auto& x = entries_[keyspace];
   x.is_reading = true;
   x.read_us = host_.now_us();
-  call_function_store(
-    host_, keyspace,
-    {std::string{core::function_store::read_command}, x.version},
+  call_store(
+    keyspace, {std::string{core::function_store::read_command}, x.version},
     [this, keyspace, &x, generation = generation_,
      served = std::exchange(x.waiting, {})](const core::reply& result) {
       adopt(x, result);

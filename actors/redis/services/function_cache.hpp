@@ -4,7 +4,9 @@
 #pragma once
 
 #include "covey/actors/ports/pending_call.hpp"
+#include "covey/actors/redis/base/redis_client.hpp"
 #include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/core/redis/command_catalog.hpp"
 #include "covey/core/redis/function_catalog.hpp"
 
 namespace covey::redis {
@@ -32,8 +34,12 @@ public:
     core::reply error;
   };
 
-  explicit function_cache(redis_host& host) : host_(host) {}
+  function_cache(redis_host& host, const core::command_catalog& commands)
+    : host_(host), commands_(commands) {}
 
+  /// Runs `function_store::read_command` or `write_command`.
+  void call_store(uint32_t keyspace, std::vector<std::string> line,
+                  reply_to done);
   /// Also renews a lease that is about to end.
   bool is_current(uint32_t keyspace);
   /// Calls `done` after a read that starts now or later.
@@ -69,16 +75,13 @@ private:
   static void adopt(entry& x, const core::reply& result);
 
   redis_host& host_;
+  const core::command_catalog& commands_;
   std::unordered_map<uint32_t, entry> entries_;
   uint64_t generation_ = 0;
 };
 
 /// A change waits about this long if a member does not respond.
 uint64_t function_lease_us(const redis_host& host);
-
-/// Runs `function_store::read_command` or `write_command`.
-void call_function_store(redis_host& host, uint32_t keyspace,
-                         std::vector<std::string> line, reply_to done);
 
 /// The keyspaces in which FCALL looks for a function: the selected one, and
 /// then that of database 0 if the client may read it.

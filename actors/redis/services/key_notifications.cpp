@@ -1,7 +1,8 @@
+
 #include "covey/actors/redis/services/key_notifications.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
+#include "covey/actors/redis/services/client_tracking.hpp"
 #include "covey/core/linearizable/rows/lost_changes.hpp"
 #include "covey/core/redis/function_catalog.hpp"
 
@@ -110,7 +111,7 @@ bool key_notifications::resume() {
         host_.count_lost_changes();
         exchange.report_loss(core::encode_change(core::lost_changes()),
                              now_ms());
-        host_.pubsub().report_loss(host_.self(), core::missed::changes);
+        on_loss_(host_.self());
       } else {
         exchange.send(next.keyspace, next.changes, now_ms());
         deliver(host_.self(), next.keyspace, next.changes);
@@ -142,7 +143,7 @@ void key_notifications::deliver(peer_id from, uint32_t keyspace,
            && (core::is_loss(x) || !streams_.has_log(from));
   };
   if (std::any_of(changes.begin(), changes.end(), is_loss))
-    host_.pubsub().report_loss(from, core::missed::changes);
+    on_loss_(from);
   else
     invalidate(keyspace, std::move(changes));
 }
@@ -158,10 +159,10 @@ void key_notifications::notify(uint32_t keyspace,
           exchange.flags().add_messages(x, i, messages);
   in_transit_ += messages.size();
   for (auto& x : messages)
-    host_.pubsub().publish_here({keyspace, std::move(x), is_foreign},
-                                [this](int64_t) {
-                                  --in_transit_;
-                                });
+    publisher_.publish_here({keyspace, std::move(x), is_foreign},
+                            [this](int64_t) {
+                              --in_transit_;
+                            });
 }
 
 void key_notifications::invalidate(uint32_t keyspace,
@@ -172,8 +173,8 @@ void key_notifications::invalidate(uint32_t keyspace,
     = std::make_shared<const std::vector<core::key_change>>(std::move(changes));
   in_transit_ += shared->size();
   host_.workers().sum(
-    [keyspace, shared](redis_host& worker) {
-      worker.pubsub().tracking().invalidate(keyspace, *shared);
+    [keyspace, shared](client_tracking& tracking) {
+      tracking.invalidate(keyspace, *shared);
       return 0;
     },
     [this, count = shared->size()](int64_t) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/clients/change_queue.hpp"
-#include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/actors/redis/services/message_publisher.hpp"
 #include "covey/core/redis/pubsub/change_exchange.hpp"
 
 namespace covey::redis {
@@ -13,9 +13,13 @@ class key_notifications {
 public:
   using peer_id = core::message_bus::peer_id;
 
+  /// `on_loss` is called if changes of that member may be missing.
   key_notifications(redis_host& host, core::message_bus& bus,
-                    core::message_streams& streams)
-    : exchange(streams), host_(host), bus_(bus), streams_(streams) {}
+                    core::message_streams& streams,
+                    message_publisher& publisher,
+                    std::function<void(peer_id)> on_loss)
+    : exchange(streams), host_(host), bus_(bus), streams_(streams),
+      publisher_(publisher), on_loss_(std::move(on_loss)) {}
 
   /// `leaders` has the changes of this node's leaders.
   void attach(std::shared_ptr<change_queue> leaders,
@@ -55,6 +59,8 @@ private:
   redis_host& host_;
   core::message_bus& bus_;
   const core::message_streams& streams_;
+  message_publisher& publisher_;
+  std::function<void(peer_id)> on_loss_;
   std::shared_ptr<change_queue> leaders_ = std::make_shared<change_queue>();
   /// With their deadlines.
   std::deque<std::pair<uint64_t, std::function<void()>>> waiting_;

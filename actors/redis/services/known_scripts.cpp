@@ -1,3 +1,4 @@
+
 #include "covey/actors/redis/services/known_scripts.hpp"
 
 #include <utility>

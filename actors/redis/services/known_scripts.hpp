@@ -3,7 +3,6 @@
 #pragma once
 
 #include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/function_cache.hpp"
 
 #include <string>
 #include <unordered_map>
@@ -20,8 +19,7 @@ public:
     bool was_named = false;
   };
 
-  known_scripts(redis_host& host, shared_port_state& node)
-    : functions(host), node_(node) {}
+  explicit known_scripts(shared_port_state& node) : node_(node) {}
 
   /// For SCRIPT LOAD. False if there is no room.
   bool load(const std::string& user, const std::string& sha,
@@ -33,8 +31,6 @@ public:
   void clear();
   /// Forgets outdated lookups, and so releases scripts that were removed.
   void refresh();
-
-  function_cache functions;
 
 private:
   shared_port_state& node_;

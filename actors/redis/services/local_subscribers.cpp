@@ -1,8 +1,6 @@
+
 #include "covey/actors/redis/services/local_subscribers.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
@@ -27,9 +25,10 @@ uint32_t audience_of(const redis_host& host, const redis_client& client) {
 /// the replies of PUBLISH.
 class worker_subscriptions final : public core::subscription_counter {
 public:
-  worker_subscriptions(redis_host& host, shared_port_state& node,
-                       uint32_t worker)
-    : host_(host), node_(node), worker_(worker) {}
+  worker_subscriptions(redis_host& host, client_directory& links,
+                       cluster_subscribers& everywhere)
+    : host_(host), node_(host.shared()), worker_(host.workers().index()),
+      links_(links), everywhere_(everywhere) {}
 
   bool add(uint64_t client, std::string_view user, channel_kind kind,
            std::string_view name) override {
@@ -37,16 +36,16 @@ public:
       return false;
     auto& x = clients_[client];
     if (x.subscriptions++ == 0)
-      x.audience = audience_of(host_, host_.sessions().at(client)->client());
+      x.audience = audience_of(host_, links_.at(client).client());
     node_.has_subscribers[worker_] = true;
-    host_.pubsub().everywhere.add(subscriber_group(kind, name, x.audience), 1);
+    everywhere_.add(subscriber_group(kind, name, x.audience), 1);
     return true;
   }
   void remove(uint64_t client, channel_kind kind,
               std::string_view name) override {
     node_.subscriptions.lock()->remove(client, kind, name);
     auto& x = clients_.at(client);
-    host_.pubsub().everywhere.add(subscriber_group(kind, name, x.audience), -1);
+    everywhere_.add(subscriber_group(kind, name, x.audience), -1);
     if (--x.subscriptions == 0)
       clients_.erase(client);
     node_.has_subscribers[worker_] = !clients_.empty();
@@ -61,6 +60,8 @@ private:
   redis_host& host_;
   shared_port_state& node_;
   uint32_t worker_;
+  client_directory& links_;
+  cluster_subscribers& everywhere_;
   std::unordered_map<uint64_t, subscriber> clients_;
 };
 
@@ -77,11 +78,6 @@ reply message_for(const core::subscription_table::match& match,
   return result;
 }
 
-bool may_receive(const redis_session& session, std::string_view keyspace) {
-  return session.state().client.rights->may().has(core::keyspace_right::read,
-                                                  keyspace);
-}
-
 /// Whether a subscription can match the channel of a keyspace notification.
 bool may_match_events(channel_kind kind, std::string_view name) {
   auto start = kind == channel_kind::pattern ? core::fixed_prefix(name) : name;
@@ -95,23 +91,15 @@ bool may_match_events(channel_kind kind, std::string_view name) {
 
 } // namespace
 
-local_subscribers::local_subscribers(redis_host& host, shared_port_state& node,
-                                     uint32_t worker)
-  : table(std::make_unique<worker_subscriptions>(host, node, worker)),
-    backlog(node.unsent_messages), host_(host) {}
+local_subscribers::local_subscribers(redis_host& host,
+                                     client_directory& clients,
+                                     cluster_subscribers& everywhere)
+  : table(std::make_unique<worker_subscriptions>(host, clients, everywhere)),
+    host_(host), clients_(clients) {}
 
 std::string_view local_subscribers::name_of(uint32_t keyspace) const {
   const auto* found = host_.view().find_keyspace(keyspace);
   return found != nullptr ? std::string_view{found->name} : core::all_keyspaces;
-}
-
-core::shared_message_ptr local_subscribers::share(std::string bytes) {
-  auto result = std::make_shared<core::shared_message>();
-  result->bytes = std::move(bytes);
-  result->bytes.shrink_to_fit();
-  result->charge = backlog.charge();
-  result->charge.resize(result->bytes.size() + sizeof(*result));
-  return result;
 }
 
 int64_t local_subscribers::deliver(const publication& x) {
@@ -119,20 +107,22 @@ int64_t local_subscribers::deliver(const publication& x) {
   auto source = name_of(x.keyspace);
   int64_t count = 0;
   // Closing a session changes the table, so that has to wait.
-  std::set<redis_session*> slow;
+  std::set<client_link*> slow;
   auto max_backlog = host_.most_answer_bytes();
   for (const auto& match : table.matches(channel, is_sharded)) {
     std::array<core::shared_message_ptr, 2> by_protocol;
     for (auto id : match.entry->second) {
-      auto* session = host_.sessions().at(id);
-      if (!may_receive(*session, source)
+      auto* session = &clients_.at(id);
+      if (!session->client().rights->may().has(core::keyspace_right::read,
+                                               source)
           || (x.is_foreign_event && session->client().is_on_cluster_port))
         continue;
-      auto protocol = session->state().client.protocol;
+      auto protocol = session->client().protocol;
       auto& message = by_protocol[protocol == 3 ? 1 : 0];
       // Each pattern needs its own copy of the message.
-      if (session->unsent().backlog() >= max_backlog
-          || (!message && backlog.exceeds(2 * backlog.limit()))) {
+      if (session->backlog() >= max_backlog
+          || (!message
+              && clients_.backlog.exceeds(2 * clients_.backlog.limit()))) {
         slow.insert(session);
         continue;
       }
@@ -140,7 +130,7 @@ int64_t local_subscribers::deliver(const publication& x) {
         std::string bytes;
         core::write_reply(message_for(match, channel, payload), protocol,
                           bytes);
-        message = share(std::move(bytes));
+        message = clients_.share(std::move(bytes));
       }
       session->deliver(message);
       ++count;
@@ -148,26 +138,13 @@ int64_t local_subscribers::deliver(const publication& x) {
   }
   for (auto* session : slow)
     session->kill("the subscriber has too many unread messages");
-  limit_backlog();
+  clients_.limit_backlog();
   return count;
-}
-
-void local_subscribers::limit_backlog() {
-  if (!backlog.exceeds(backlog.limit()))
-    return;
-  std::vector<std::pair<size_t, uint64_t>> backlogs;
-  for (const auto& [id, session] : host_.sessions())
-    if (session->unsent().backlog() > 0)
-      backlogs.emplace_back(session->unsent().backlog(), id);
-  std::sort(backlogs.rbegin(), backlogs.rend());
-  for (const auto& [bytes, id] : backlogs)
-    if (backlog.exceeds(backlog.limit() / 4 * 3))
-      host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
 }
 
 int64_t local_subscribers::close_all() {
   std::set<uint64_t> clients;
-  for (const auto& [id, session] : host_.sessions()) {
+  for (const auto& [id, session] : clients_.all()) {
     // A client that gets only invalidations is told to empty its cache instead.
     auto count = [this, client = id](channel_kind kind) {
       return table.count_of(client, kind);
@@ -194,14 +171,14 @@ int64_t local_subscribers::close_event_subscribers(bool is_foreign) {
 
 int64_t local_subscribers::close(const std::set<uint64_t>& clients,
                                  bool spares_cluster_port) {
-  std::vector<std::shared_ptr<port_session>> closed;
+  std::vector<std::shared_ptr<client_link>> closed;
   for (auto id : clients) {
-    auto* session = host_.sessions().at(id);
+    auto* session = &clients_.at(id);
     const auto& state = session->state();
     // The notices of Sentinel come from this node.
     if (!state.closing && !state.client.is_on_sentinel_port
         && !(spares_cluster_port && state.client.is_on_cluster_port))
-      closed.push_back(session->shared_from_this());
+      closed.push_back(session->retain());
   }
   for (const auto& session : closed)
     session->drain();
@@ -213,7 +190,7 @@ reply local_subscribers::report(const core::subscription_survey& survey,
   if (keyspace.empty())
     return survey.report(table);
   return survey.report(table, [this, keyspace](uint64_t id) {
-    return host_.sessions().at(id)->state().subscribed_keyspace == keyspace;
+    return clients_.at(id).state().subscribed_keyspace == keyspace;
   });
 }
 

@@ -1,10 +1,9 @@
-// The subscribers of one worker, and their unsent messages.
+// The subscribers of one worker.
 
 #pragma once
 
-#include "covey/actors/redis/base/redis_host.hpp"
-#include "covey/core/flow/budget_share.hpp"
-#include "covey/core/flow/output_queue.hpp"
+#include "covey/actors/redis/base/client_directory.hpp"
+#include "covey/actors/redis/services/cluster_subscribers.hpp"
 #include "covey/core/redis/pubsub/subscription_survey.hpp"
 
 namespace covey::redis {
@@ -20,7 +19,8 @@ struct publication {
 
 class local_subscribers {
 public:
-  local_subscribers(redis_host& host, shared_port_state& node, uint32_t worker);
+  local_subscribers(redis_host& host, client_directory& clients,
+                    cluster_subscribers& everywhere);
 
   /// Returns the number of deliveries.
   int64_t deliver(const publication& x);
@@ -28,21 +28,12 @@ public:
   core::reply report(const core::subscription_survey& survey,
                      std::string_view keyspace) const;
 
-  /// Stores encoded output that counts against `backlog`.
-  core::shared_message_ptr share(std::string bytes);
-
-  /// Reports the backlog to the other workers, and disconnects the subscribers
-  /// that are furthest behind if the node holds too much.
-  void limit_backlog();
-
   // These two close connections after their pending output, and return how
   // many. `is_foreign`: the missed events were those of another node's leader.
   int64_t close_all();
   int64_t close_event_subscribers(bool is_foreign);
 
   core::subscription_table table;
-  /// The budget of unsent messages.
-  core::budget_share backlog;
 
 private:
   int64_t close(const std::set<uint64_t>& clients, bool spares_cluster_port);
@@ -50,6 +41,7 @@ private:
   std::string_view name_of(uint32_t keyspace) const;
 
   redis_host& host_;
+  client_directory& clients_;
 };
 
 } // namespace covey::redis

@@ -1,10 +1,7 @@
+
 #include "covey/actors/redis/services/port_access.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/commands/client_command.hpp"
-#include "covey/actors/redis/services/blocked_clients.hpp"
-#include "covey/actors/redis/services/port_monitor.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -37,24 +34,12 @@ audit_entry entry_for(const redis_client& client, audit_entry::kind what,
 
 } // namespace
 
-const core::command_rules& redis_rules() {
-  static const core::command_rules result{redis_commands()};
-  return result;
-}
-
-size_t database_after(const redis_host& host, const redis_request& request,
-                      size_t database) {
-  return request.spec->has(flag::selects) ? core::database_or(
-           request.arguments[1], host.databases().size(), database)
-                                          : database;
-}
-
 void port_access::adopt(core::port_policy next) {
   policy_ = std::move(next);
-  std::vector<std::shared_ptr<redis_session>> all;
-  for (const auto& entry : host_.sessions())
-    all.emplace_back(entry.second->shared_from_this(), entry.second);
-  std::vector<redis_session*> revoked;
+  std::vector<std::shared_ptr<client_link>> all;
+  for (const auto& entry : clients_.all())
+    all.push_back(entry.second->retain());
+  std::vector<client_link*> revoked;
   for (const auto& session : all) {
     auto& client = session->client();
     auto before = client.rights;
@@ -67,7 +52,7 @@ void port_access::adopt(core::port_policy next) {
     }
     client.rights
       = std::make_shared<core::client_rights>(policy_, before->identity());
-    update_labels(host_, client);
+    clients_.update_labels(client);
     if (!client.rights->may().revokes(before->may()))
       continue;
     revoked.push_back(session.get());
@@ -77,20 +62,20 @@ void port_access::adopt(core::port_policy next) {
   }
   // These steps can run commands, so all rights must be current before them.
   for (auto* session : revoked)
-    session->kill();
+    session->kill({});
   for (const auto& session : all)
-    recheck_blocked(*session);
+    recheck_blocked(session->state());
 }
 
-void port_access::recheck_blocked(const redis_session& session) const {
-  const auto& client = session.state().client;
-  if (session.state().has_left || !host_.blocked().contains(client.id))
+void port_access::recheck_blocked(const client_state& x) const {
+  const auto& client = x.client;
+  if (x.has_left || !roles_.is_blocked(client.id))
     return;
-  redis_request request{{std::string{session.state().last_command}}};
+  redis_request request{commands_, {std::string{x.last_command}}};
   if (auto error = client.rights->refusal(
-        redis_rules().find(*request.spec, request.arguments), request.arguments,
-        client.database))
-    host_.blocked().unblock(client.id, reply::error(std::move(*error)));
+        commands_.rules().find(*request.spec, request.arguments),
+        request.arguments, client.database))
+    roles_.unblock(client.id, reply::error(std::move(*error)));
 }
 
 rights_ptr port_access::rights_of(core::transport_identity transport) const {
@@ -108,7 +93,8 @@ std::optional<reply> port_access::refusal(const redis_client& client,
   auto is_valid = request.is_valid();
   if (!is_valid && (may.is_known() || spec->has(flag::no_auth)))
     return std::nullopt;
-  const auto* rule = is_valid ? redis_rules().find(*spec, arguments) : nullptr;
+  const auto* rule
+    = is_valid ? commands_.rules().find(*spec, arguments) : nullptr;
   auto error = client.rights->refusal(rule, arguments, database);
   if (!error)
     return std::nullopt;
@@ -122,7 +108,7 @@ std::optional<reply> port_access::refusal(const redis_client& client,
 std::shared_ptr<const audit_entry>
 port_access::audit_line(const redis_client& client,
                         const redis_request& request, size_t database) const {
-  const auto* rule = redis_rules().find(*request.spec, request.arguments);
+  const auto* rule = commands_.rules().find(*request.spec, request.arguments);
   if (rule == nullptr || !rule->is_administrative())
     return {};
   auto target = rule->need == core::command_need::keyspace_admin
@@ -232,10 +218,10 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
   if (!in_file.charged.empty())
     host_.shared().logins.lock()->file_guesses.refund_once(in_file.charged,
                                                            in_file.guess);
-  auto session = host_.sessions().find(client);
-  if (session == host_.sessions().end())
+  auto* session = clients_.find(client);
+  if (session == nullptr)
     return reply::error("ERR the connection is closed");
-  const auto& rights = session->second->client().rights;
+  const auto& rights = session->client().rights;
   auto next = std::make_shared<core::client_rights>(
     policy_,
     core::redis_identity{
@@ -243,9 +229,9 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
   // The user may have been removed while the password was hashed.
   if (!next->may().is_known())
     return login_error(login_outcome::wrong);
-  if (assign(session->second->client(), std::move(next)))
+  if (assign(session->client(), std::move(next)))
     return reply::ok();
-  session->second->drain();
+  session->drain();
   return reply::error(too_many_clients);
 }
 
@@ -259,9 +245,9 @@ bool port_access::assign(redis_client& client, rights_ptr rights) {
     client.login = std::move(*login);
   }
   if (!is_same_user)
-    host_.monitor().commands.remove(client.id);
+    roles_.stop_monitoring(client.id);
   client.rights = std::move(rights);
-  update_labels(host_, client);
+  clients_.update_labels(client);
   return true;
 }
 

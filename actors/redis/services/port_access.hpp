@@ -2,20 +2,13 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/services/client_roles.hpp"
 #include "covey/messages/login.hpp"
 
 #include <functional>
 #include <optional>
 
 namespace covey::redis {
-
-/// The rules for `redis_commands()`.
-const core::command_rules& redis_rules();
-
-/// The database that is selected after `request` has run in `database`.
-size_t database_after(const redis_host& host, const redis_request& request,
-                      size_t database);
 
 class port_access {
 public:
@@ -31,8 +24,11 @@ public:
     std::function<void(const std::string&)> warn;
   };
 
-  port_access(redis_host& host, core::port_policy policy, services node)
-    : host_(host), policy_(std::move(policy)), node_(std::move(node)) {}
+  port_access(redis_host& host, const core::command_catalog& commands,
+              client_directory& clients, client_roles& roles,
+              core::port_policy policy, services node)
+    : host_(host), commands_(commands), clients_(clients), roles_(roles),
+      policy_(std::move(policy)), node_(std::move(node)) {}
 
   const core::port_policy& policy() const {
     return policy_;
@@ -92,9 +88,12 @@ private:
   core::reply finish_login(uint64_t client, const file_check& in_file,
                            const core::login_result& in_cluster);
   /// Ends a blocking command that the session may no longer run.
-  void recheck_blocked(const redis_session& session) const;
+  void recheck_blocked(const client_state& x) const;
 
   redis_host& host_;
+  const core::command_catalog& commands_;
+  client_directory& clients_;
+  client_roles& roles_;
   core::port_policy policy_;
   services node_;
 };

@@ -1,7 +1,8 @@
+
+
 #include "covey/actors/redis/services/port_monitor.hpp"
 
-#include "covey/actors/redis/base/port_workers.hpp"
-#include "covey/actors/redis/session/command_slots.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
 
 namespace covey::redis {
 
@@ -25,34 +26,32 @@ port_monitor::counters_of(const core::command_spec& spec) {
   return *result;
 }
 
-void port_monitor::end(const running_command& command,
-                       const redis_client& client, const core::reply& result,
-                       uint64_t execution_us, uint64_t now_us) {
-  const auto& x = command.started;
+void port_monitor::end(const monitored_command& x, const redis_client& client,
+                       const core::reply& result, uint64_t now_us) {
   if (result.is_error())
     statistics.count_error(result.text);
-  if (x.spec->has(flag::hidden))
+  if (x.spec.has(flag::hidden))
     return;
-  auto& counters = counters_of(*x.spec);
+  auto& counters = counters_of(x.spec);
   if (x.is_rejected) {
     ++counters.rejected;
     return;
   }
   ++counters.calls;
   counters.failed += result.is_error() ? 1 : 0;
-  counters.duration_us += execution_us;
-  if (!slow_commands.is_slow(execution_us))
+  counters.duration_us += x.execution_us;
+  if (!slow_commands.is_slow(x.execution_us))
     return;
   auto& entry = entry_buffer_;
   entry.date_ms = host_.date_ms();
-  entry.duration_us = execution_us;
-  if (command.summary.empty())
-    summarize_command(*x.spec, command.arguments, entry.summary);
+  entry.duration_us = x.execution_us;
+  if (x.summary.empty())
+    summarize_command(x.spec, x.line, entry.summary);
   else
-    entry.summary = command.summary;
+    entry.summary = x.summary;
   entry.client_address = client.address;
   entry.client_name.assign(client.name, 0, core::slow_log::max_logged_bytes);
-  entry.keyspace = x.spec->has(flag::db_option)
+  entry.keyspace = x.spec.has(flag::db_option)
                      ? core::all_keyspaces
                      : std::string_view{host_.keyspace_name_of(x.database)};
   entry.ended_us = now_us;
@@ -63,8 +62,8 @@ void port_monitor::collect_slow_commands(
   const std::function<void(core::slow_log&)>& change,
   std::function<void(core::slow_log&)> done) {
   host_.workers().gather<core::slow_log>(
-    [change](redis_host& worker) {
-      auto& log = worker.monitor().slow_commands;
+    [change](port_monitor& there) {
+      auto& log = there.slow_commands;
       if (change)
         change(log);
       return log.take();

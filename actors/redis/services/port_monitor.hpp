@@ -1,11 +1,10 @@
-// What one worker of a Redis port records for INFO, SLOWLOG and MONITOR.
+// What one worker of a Redis port records for INFO and SLOWLOG.
 
 #pragma once
 
-#include "covey/actors/redis/commands/key_counts.hpp"
-#include "covey/actors/redis/services/command_feed.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
-#include "covey/core/redis/command_spec.hpp"
+#include "covey/actors/redis/base/redis_client.hpp"
+#include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/core/redis/command_table.hpp"
 #include "covey/core/redis/port_statistics.hpp"
 #include "covey/core/redis/slow_log.hpp"
 #include "covey/messages/survey.hpp"
@@ -14,25 +13,31 @@
 
 namespace covey::redis {
 
-struct running_command;
-
-/// The version whose commands these are: clients refuse older ones.
-inline constexpr const char* redis_version = "7.2.11";
-
 /// As `core::slow_log::summarize`, without passwords.
 void summarize_command(const core::command_spec& spec,
                        const std::vector<std::string>& line, std::string& out);
 
+/// A command that has ended, and was not just queued.
+struct monitored_command {
+  const core::command_spec& spec;
+  size_t database = 0;
+  /// It was refused before it ran.
+  bool is_rejected = false;
+  /// The command line, unless `summary` stands for it.
+  const std::vector<std::string>& line;
+  const std::string& summary;
+  /// As in Redis, this does not include any waiting.
+  uint64_t execution_us = 0;
+};
+
 class port_monitor {
 public:
-  explicit port_monitor(redis_host& host)
-    : commands(host), keys(host, false), own_keys(host, true), host_(host) {}
+  port_monitor(redis_host& host, const core::command_table& commands)
+    : host_(host), first_row_(commands.rows().data()) {}
 
-  /// Not for a command that was queued. As in Redis, the statistics and the
-  /// slow log have the execution time, without any waiting.
-  void end(const running_command& command, const redis_client& client,
-           const core::reply& result, uint64_t execution_us, uint64_t now_us);
-  /// `spec` is a row of `redis_commands`.
+  void end(const monitored_command& x, const redis_client& client,
+           const core::reply& result, uint64_t now_us);
+  /// `spec` is a row of the table.
   core::port_statistics::command_counters&
   counters_of(const core::command_spec& spec);
   void reset_statistics() {
@@ -57,22 +62,18 @@ public:
   void list_slow_commands(size_t count,
                           std::function<void(slow_command_list)> done);
 
-  command_feed commands;
   /// Only `reset_statistics` may replace it.
   core::port_statistics statistics;
   /// Those that the first worker has not collected yet.
   core::slow_log slow_commands;
-  // Only the first worker uses these three.
+  /// Only the first worker uses it.
   core::slow_log node_slow_commands;
-  key_counts keys;
-  /// For the cluster port.
-  key_counts own_keys;
 
 private:
   redis_host& host_;
   /// By row; they point into `statistics`. Null until a command's first use.
   std::vector<core::port_statistics::command_counters*> counters_;
-  const core::command_spec* first_row_ = redis_commands().rows().data();
+  const core::command_spec* first_row_;
   core::slow_log::entry entry_buffer_;
   int64_t configured_threshold_us_ = slow_commands.threshold_us;
 };

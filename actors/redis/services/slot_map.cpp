@@ -1,7 +1,8 @@
+
 #include "covey/actors/redis/services/slot_map.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/ports/keyspace_client.hpp"
+#include "covey/actors/redis/base/redis_client.hpp"
 #include "covey/actors/redis/base/redis_host.hpp"
 
 namespace covey::redis {

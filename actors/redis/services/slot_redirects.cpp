@@ -1,7 +1,7 @@
+
 #include "covey/actors/redis/services/slot_redirects.hpp"
 
 #include "covey/actors/ports/availability.hpp"
-#include "covey/actors/redis/base/shared_port_state.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
 
 namespace covey::redis {

@@ -2,7 +2,9 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_client.hpp"
+#include "covey/actors/redis/base/redis_host.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
 
 #include <map>
 

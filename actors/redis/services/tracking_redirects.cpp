@@ -1,7 +1,7 @@
+
 #include "covey/actors/redis/services/tracking_redirects.hpp"
 
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/services/cluster_surveys.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
@@ -15,24 +15,20 @@ using core::reply;
 constexpr const char* lost_target
   = "the node of its target for CLIENT TRACKING REDIRECT cannot be reached";
 
-redis_session* session_of(redis_host& worker, uint64_t client) {
-  auto i = worker.sessions().find(client);
-  return i != worker.sessions().end() ? i->second : nullptr;
+} // namespace
+
+void tracking_redirects::push_bytes(client_link& to, std::string bytes) {
+  if (to.backlog() >= host_.most_answer_bytes())
+    return to.kill("the client has too many unread invalidations");
+  to.deliver(clients_.share(std::move(bytes)));
 }
 
-void push_bytes(redis_host& worker, redis_session& session, std::string bytes) {
-  if (session.unsent().backlog() >= worker.most_answer_bytes())
-    return session.kill("the client has too many unread invalidations");
-  session.deliver(worker.pubsub().subscribers().share(std::move(bytes)));
-}
-
-/// Returns false if this worker has no such client.
-bool push_invalidation(redis_host& worker, uint64_t client, const reply& keys) {
-  auto* session = session_of(worker, client);
+bool tracking_redirects::push_invalidation(uint64_t client, const reply& keys) {
+  auto* session = clients_.find(client);
   if (session == nullptr)
     return false;
   auto protocol = session->client().protocol;
-  if (protocol != 3 && !worker.pubsub().subscriptions().contains(client))
+  if (protocol != 3 && !subscriptions_.contains(client))
     return true;
   auto message
     = protocol == 3
@@ -47,45 +43,42 @@ bool push_invalidation(redis_host& worker, uint64_t client, const reply& keys) {
     message.items.back() = reply::array({key});
     core::write_reply(message, protocol, bytes);
   }
-  push_bytes(worker, *session, std::move(bytes));
+  push_bytes(*session, std::move(bytes));
   return true;
 }
 
-/// Passes the number of receivers on this node to `done`.
-void push_on_any_worker(redis_host& host, uint64_t client, reply keys,
-                        result_to<int64_t> done) {
-  host.workers().sum(
+void tracking_redirects::push_on_any_worker(uint64_t client, reply keys,
+                                            result_to<int64_t> done) {
+  host_.workers().sum(
     [client, shared = std::make_shared<const reply>(std::move(keys))](
-      redis_host& worker) {
-      return push_invalidation(worker, client, *shared) ? 1 : 0;
+      tracking_redirects& worker) {
+      return worker.push_invalidation(client, *shared) ? 1 : 0;
     },
     std::move(done));
 }
 
-void report_broken_redirect(redis_host& worker, uint64_t tracker,
-                            uint64_t target) {
-  auto* state = worker.pubsub().tracking().find(tracker);
-  if (state == nullptr || state->options.redirect.client != target)
+void tracking_redirects::report_broken_redirect(uint64_t tracker,
+                                                uint64_t target) {
+  auto i = targets_.find(tracker);
+  if (i == targets_.end() || i->second->client != target)
     return;
-  state->is_redirect_broken = true;
-  auto& session = *worker.sessions().at(tracker);
+  i->second->is_broken = true;
+  auto& session = clients_.at(tracker);
   if (session.client().protocol != 3)
     return;
   std::string bytes;
   core::write_reply(reply::push({reply::bulk("tracking-redir-broken"),
                                  reply::integer(static_cast<int64_t>(target))}),
                     3, bytes);
-  push_bytes(worker, session, std::move(bytes));
+  push_bytes(session, std::move(bytes));
 }
 
-/// Passes 1 to `done` if this node has the client. `from` is the member of the
-/// tracking client, unless that is this one.
-void find_own_target(redis_host& host, uint64_t id, const std::string& user,
-                     std::optional<core::member_index> from,
-                     result_to<int64_t> done) {
-  host.workers().sum(
-    [id, user, from](redis_host& worker) {
-      auto* session = session_of(worker, id);
+void tracking_redirects::find_own_target(uint64_t id, const std::string& user,
+                                         std::optional<core::member_index> from,
+                                         result_to<int64_t> done) {
+  host_.workers().sum(
+    [id, user, from](tracking_redirects& worker) {
+      auto* session = worker.clients_.find(id);
       // Another user could otherwise flood a connection until it is closed.
       if (session == nullptr || session->client().rights->user() != user)
         return 0;
@@ -96,34 +89,33 @@ void find_own_target(redis_host& host, uint64_t id, const std::string& user,
     std::move(done));
 }
 
-void send_to_member(redis_host& host, uint64_t tracker,
-                    const tracking_target& to, const reply& keys) {
+void tracking_redirects::send_to_member(uint64_t tracker,
+                                        const tracking_target& to,
+                                        const reply& keys) {
   std::string sender;
   core::byte_writer{sender}.u64(tracker);
-  host.workers().call<bool>(
+  host_.workers().call<bool>(
     port_workers::first,
-    [to, sender, body = core::encode(keys)](redis_host& first,
+    [to, sender, body = core::encode(keys)](tracking_redirects& first,
                                             const result_to<bool>& respond) {
-      respond(first.pubsub().bus().send(
-        to.member.value_or(0),
-        {core::bus_kind::invalidation, to.client, sender, body}));
+      respond(
+        first.bus_.send(to.member.value_or(0), {core::bus_kind::invalidation,
+                                                to.client, sender, body}));
     },
-    [&host, tracker](bool is_sent) {
-      if (auto* session = is_sent ? nullptr : session_of(host, tracker))
+    [this, tracker](bool is_sent) {
+      if (auto* session = is_sent ? nullptr : clients_.find(tracker))
         session->kill(lost_target);
     });
 }
 
-} // namespace
-
-void find_target(redis_host& host, uint64_t id, const std::string& user,
-                 std::function<void(std::optional<tracking_target>)> done) {
+void tracking_redirects::find_target(
+  uint64_t id, const std::string& user,
+  std::function<void(std::optional<tracking_target>)> done) {
   find_own_target(
-    host, id, user, {},
-    [&host, id, user, done = std::move(done)](int64_t found) {
+    id, user, {}, [this, id, user, done = std::move(done)](int64_t found) {
       if (found > 0)
         return done(tracking_target{id});
-      find_at_peers(host,
+      find_at_peers(host_,
                     {std::string{redirect_query}, std::to_string(id), user},
                     [id, done](const reply& x) {
                       if (x.items.empty())
@@ -134,60 +126,61 @@ void find_target(redis_host& host, uint64_t id, const std::string& user,
     });
 }
 
-void accept_redirect(redis_host& host, core::member_index from,
-                     const std::vector<std::string>& line, reply_to done) {
+void tracking_redirects::accept(core::member_index from,
+                                const std::vector<std::string>& line,
+                                reply_to done) {
   find_own_target(
-    host, static_cast<uint64_t>(core::to_integer(line[1]).value_or(0)),
-    line.back(), from,
-    [self = host.self(), done = std::move(done)](int64_t found) {
+    static_cast<uint64_t>(core::to_integer(line[1]).value_or(0)), line.back(),
+    from, [self = host_.self(), done = std::move(done)](int64_t found) {
       done(found > 0 ? reply::array({reply::integer(self)}) : reply{});
     });
 }
 
-void send_invalidation(redis_host& host, uint64_t tracker,
-                       const tracking_target& to, reply keys) {
+void tracking_redirects::send(uint64_t tracker, reply keys) {
+  const auto& to = *targets_.at(tracker);
   if (to.member)
-    return send_to_member(host, tracker, to, keys);
-  if (push_invalidation(host, to.client != 0 ? to.client : tracker, keys))
+    return send_to_member(tracker, to, keys);
+  if (push_invalidation(to.client != 0 ? to.client : tracker, keys))
     return;
-  push_on_any_worker(host, to.client, std::move(keys),
-                     [&host, tracker, target = to.client](int64_t receivers) {
+  push_on_any_worker(to.client, std::move(keys),
+                     [this, tracker, target = to.client](int64_t receivers) {
                        if (receivers == 0)
-                         report_broken_redirect(host, tracker, target);
+                         report_broken_redirect(tracker, target);
                      });
 }
 
-void handle_redirected(redis_host& host, core::member_index from,
-                       const core::bus_record& x, std::function<void()> done) {
+void tracking_redirects::handle(core::member_index from,
+                                const core::bus_record& x,
+                                std::function<void()> done) {
   auto target = x.number;
   if (x.kind == core::bus_kind::broken_redirect)
-    return host.workers().sum(
-      [target, tracker = core::byte_reader{x.name}.u64()](redis_host& worker) {
-        report_broken_redirect(worker, tracker, target);
+    return host_.workers().sum(
+      [target,
+       tracker = core::byte_reader{x.name}.u64()](tracking_redirects& worker) {
+        worker.report_broken_redirect(tracker, target);
         return 0;
       },
       [done = std::move(done)](int64_t) {
         done();
       });
   push_on_any_worker(
-    host, target, core::decode_reply(x.body).value_or(reply{}),
-    [&host, from, target, tracker = std::string{x.name},
+    target, core::decode_reply(x.body).value_or(reply{}),
+    [this, from, target, tracker = std::string{x.name},
      done = std::move(done)](int64_t receivers) {
       if (receivers == 0)
-        host.pubsub().bus().send(
-          from, {core::bus_kind::broken_redirect, target, tracker, {}});
+        bus_.send(from, {core::bus_kind::broken_redirect, target, tracker, {}});
       done();
     });
 }
 
-void end_redirects(redis_host& host, core::member_index member) {
-  for (uint32_t i = 0; i < host.workers().count(); ++i)
-    host.workers().post(i, [member](redis_host& worker) {
-      for (const auto& [id, session] : worker.sessions()) {
+void tracking_redirects::disconnect(core::member_index member) {
+  for (uint32_t i = 0; i < host_.workers().count(); ++i)
+    host_.workers().post(i, [member](tracking_redirects& worker) {
+      for (const auto& [id, session] : worker.clients_.all()) {
         if (session->client().redirecting_members.erase(member) > 0)
-          push_invalidation(worker, id, {});
-        if (const auto* state = worker.pubsub().tracking().find(id);
-            state != nullptr && state->options.redirect.member == member)
+          worker.push_invalidation(id, {});
+        if (auto target = worker.targets_.find(id);
+            target != worker.targets_.end() && target->second->member == member)
           session->kill(lost_target);
       }
     });

@@ -1,3 +1,4 @@
+
 #include "covey/actors/redis/session/command_accounts.hpp"
 
 #include <algorithm>

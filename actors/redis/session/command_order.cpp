@@ -1,7 +1,7 @@
+
+
 #include "covey/actors/redis/session/command_order.hpp"
 
-#include "covey/actors/redis/commands/partition_commands.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
 #include "covey/actors/redis/session/spanning_commands.hpp"
 
 namespace covey::redis {
@@ -13,11 +13,37 @@ namespace {
 constexpr size_t max_scripts_in_flight = 16;
 /// A message that travels with writes is stored in the log with their results.
 constexpr size_t max_pipelined_message_bytes = 64 << 10;
+/// A larger transaction would be alone in its request anyway.
+constexpr size_t max_pipelined_block_bytes = 1 << 20;
 
 /// Whether all calls of a connection reach a partition in their order.
 bool orders_by_leader(const keyspace_client& keyspace) {
   return keyspace.claim(false, call_access::reads).how
          == key_order::rule::by_leader;
+}
+
+/// Whether the connection's open transaction can be one call in the pipeline of
+/// its partition, instead of running alone.
+bool is_pipelined_block(const client_roles& roles,
+                        const connection_state& connection) {
+  if (!connection.multi.is_open()
+      || connection.multi.bytes() > max_pipelined_block_bytes)
+    return false;
+  uint32_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
+  // A subscriber gets the earlier replies before a message of its own block.
+  if (roles.is_subscriber(connection.client.id))
+    needs_to_run_alone |= flag::publishes | flag::script;
+  auto keys = connection.keyspace.group_keys();
+  for (const auto& [key, token] : connection.watched.tokens)
+    keys.add(key);
+  for (const auto& x : connection.multi.requests()) {
+    if (x.spec->has(needs_to_run_alone))
+      return false;
+    x.spec->for_each_key(x.arguments, [&keys](std::string_view key) {
+      keys.add(key);
+    });
+  }
+  return !keys.is_scattered();
 }
 
 } // namespace
@@ -33,7 +59,7 @@ bool command_order::may_start(const redis_request& request,
   if (connection_.multi.is_open() && !spec.has(flag::runs_queue))
     return true;
   if (spec.has(flag::runs_queue) && orders_by_leader(keyspace)
-      && is_pipelined_block(host_, connection_))
+      && is_pipelined_block(roles_, connection_))
     return join_pipeline(claim);
   claim.runs_alone
     = spec.has(flag::exclusive | flag::spans_workers)
@@ -78,7 +104,7 @@ bool command_order::may_publish(const redis_request& request,
   if (replies.empty())
     return true;
   // A client gets each reply before its own next message.
-  if (host_.pubsub().subscriptions().contains(connection_.client.id))
+  if (roles_.is_subscriber(connection_.client.id))
     return false;
   if (first_publisher_ <= replies.first())
     return replies.bytes() < core::client_memory::small_bytes;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/redis/services/client_roles.hpp"
 #include "covey/actors/redis/session/connection_state.hpp"
 
 #include <cstdint>
@@ -27,9 +28,10 @@ struct command_claim {
 /// connection's `keyspace_client`.
 class command_order {
 public:
-  /// Both outlive this object.
-  command_order(redis_host& host, connection_state& connection)
-    : host_(host), connection_(connection) {}
+  /// All three outlive this object.
+  command_order(redis_host& host, const client_roles& roles,
+                connection_state& connection)
+    : host_(host), roles_(roles), connection_(connection) {}
 
   /// If so, `claim` is set for `begin`.
   bool may_start(const redis_request& request, const reply_queue& replies,
@@ -53,6 +55,7 @@ private:
   bool join_pipeline(command_claim& claim) const;
 
   redis_host& host_;
+  const client_roles& roles_;
   connection_state& connection_;
   /// The number of a command that runs alone.
   std::optional<uint64_t> alone_;

@@ -1,8 +1,8 @@
+
+
 #include "covey/actors/redis/session/command_outcomes.hpp"
 
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/port_monitor.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 
 namespace covey::redis {
 
@@ -24,13 +24,16 @@ void count_lookups(const core::command_spec& spec, const core::reply& result,
   ++(is_hit ? out.hits : out.misses);
 }
 
-void end_command(redis_host& host, const counted_command& x,
-                 const core::reply& result, uint64_t duration_us) {
+} // namespace
+
+void command_outcomes::end_command(const counted_command& x,
+                                   const core::reply& result,
+                                   uint64_t duration_us) {
   ended_request ended{
     verb_of(*x.spec), result.code(), {}, !x.spec->has(flag::blocking)};
   ended.duration_us = duration_us;
   if (ended.verb == client_verb::get && !result.is_error())
-    count_lookups(*x.spec, result, host.monitor().statistics);
+    count_lookups(*x.spec, result, monitor_.statistics);
   if (x.is_dropped) {
     ended.code = errc::unavailable;
     ended.reflects_load = false;
@@ -40,49 +43,45 @@ void end_command(redis_host& host, const counted_command& x,
     ended.maybe_written = may_have_applied(result);
   }
   if (ended.verb || ended.audit != nullptr)
-    host.end_request(x.database, ended);
+    host_.end_request(x.database, ended);
 }
 
-/// The messages of a script or block return with its result, so they are lost
-/// if it commits although the port has given up.
-void report_lost_messages(redis_host& host, const started_command& x,
-                          const core::reply& error) {
-  auto may_publish = [&host](const counted_command& y, bool is_queued) {
+void command_outcomes::report_lost_messages(const started_command& x,
+                                            const core::reply& error) {
+  auto may_publish = [this](const counted_command& y, bool is_queued) {
     return (y.spec->has(flag::script)
             || (is_queued && y.spec->has(flag::publishes)))
-           && has_leaders(host, host.keyspace_id_of(y.database));
+           && has_leaders(host_, host_.keyspace_id_of(y.database));
   };
   auto has_messages = may_publish(x, false);
   for (size_t i = 0; x.transaction && i < x.transaction->size(); ++i)
     has_messages = has_messages || may_publish((*x.transaction)[i], true);
   if (has_messages && error.as_failure().maybe_written)
-    host.pubsub().report_unknown_outcome();
+    bus_.report_unknown_outcome();
 }
 
-} // namespace
-
-void count_outcome(redis_host& host, const started_command& x,
-                   const core::reply& result, uint64_t now_us) {
+void command_outcomes::count(const started_command& x,
+                             const core::reply& result, uint64_t now_us) {
   if (x.is_queued && !result.is_error())
     return;
   // The time of a blocking command is mostly spent waiting for other clients.
   auto duration_us = x.spec->has(flag::blocking) ? 0 : now_us - x.started_us;
-  end_command(host, x, result, duration_us);
+  end_command(x, result, duration_us);
   if (result.is_error())
-    report_lost_messages(host, x, result);
+    report_lost_messages(x, result);
   // Nil means that a watched key has changed, and nothing has run.
   if (!x.transaction || result.what == core::reply::kind::nil)
     return;
-  auto& statistics = host.monitor().statistics;
+  auto& statistics = monitor_.statistics;
   for (size_t i = 0; i < x.transaction->size(); ++i) {
     const auto& command = (*x.transaction)[i];
     const auto& own = result.is_error() ? result : result.items.at(i);
-    end_command(host, command, own, duration_us);
+    end_command(command, own, duration_us);
     if (own.is_error() && !result.is_error())
       statistics.count_error(own.text);
     if (command.spec->has(flag::hidden))
       continue;
-    auto& counters = host.monitor().counters_of(*command.spec);
+    auto& counters = monitor_.counters_of(*command.spec);
     ++counters.calls;
     counters.failed += own.is_error() ? 1 : 0;
   }

@@ -2,7 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/services/bus_router.hpp"
+#include "covey/actors/redis/services/port_monitor.hpp"
 
 #include <memory>
 #include <optional>
@@ -39,9 +40,27 @@ inline std::optional<client_verb> verb_of(const core::command_spec& spec) {
   return spec.keys.first != 0 ? std::optional{client_verb::get} : std::nullopt;
 }
 
-/// Ends the request of a command, and those of its transaction. The latter are
-/// added to the statistics of INFO, too.
-void count_outcome(redis_host& host, const started_command& x,
-                   const core::reply& result, uint64_t now_us);
+/// Each worker has one.
+class command_outcomes {
+public:
+  command_outcomes(redis_host& host, port_monitor& monitor, bus_router& bus)
+    : host_(host), monitor_(monitor), bus_(bus) {}
+
+  /// Ends the request of a command, and those of its transaction. The latter
+  /// are added to the statistics of INFO, too.
+  void count(const started_command& x, const core::reply& result,
+             uint64_t now_us);
+
+private:
+  void end_command(const counted_command& x, const core::reply& result,
+                   uint64_t duration_us);
+  /// The messages of a script or block return with its result, so they are lost
+  /// if it commits although the port has given up.
+  void report_lost_messages(const started_command& x, const core::reply& error);
+
+  redis_host& host_;
+  port_monitor& monitor_;
+  bus_router& bus_;
+};
 
 } // namespace covey::redis

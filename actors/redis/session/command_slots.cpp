@@ -1,6 +1,6 @@
+
 #include "covey/actors/redis/session/command_slots.hpp"
 
-#include "covey/actors/redis/session/redis_session.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
 namespace covey::redis {
@@ -70,11 +70,11 @@ void running_command::end(const core::reply& x,
   // A small value can give a large reply, as with SRANDMEMBER.
   if (!has_run_elsewhere && is_call && access == call_access::reads)
     host.slicer().note_long_step();
-  count_outcome(host, started, result, now_us);
-  auto owner = session.lock();
-  if (!owner)
-    return host.slots().release(*this);
-  static_cast<redis_session&>(*owner).end_command(*this, result, text, now_us);
+  outcomes.count(started, result, now_us);
+  if (auto alive = session.lock())
+    owner->end_command(*this, result, text, now_us);
+  else
+    slots.release(*this);
 }
 
 void command_slots::release(running_command& x) {
@@ -90,12 +90,12 @@ void command_slots::release(running_command& x) {
   x.summary.clear();
   x.early_replies.clear();
   trim_for_reuse(x.arguments);
-  commands.release(x);
+  commands_.release(x);
 }
 
 void command_slots::remove_abandoned(uint64_t now_us) {
   constexpr uint64_t max_request_us = 120'000'000;
-  commands.each([&](running_command& x) {
+  commands_.each([&](running_command& x) {
     if (!x.is_call && x.session.expired()
         && x.started.started_us + max_request_us < now_us)
       release(x);

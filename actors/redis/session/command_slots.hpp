@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include "covey/actors/redis/services/port_monitor.hpp"
 #include "covey/actors/redis/session/command_order.hpp"
 #include "covey/actors/redis/session/command_outcomes.hpp"
 #include "covey/core/base/slot_pool.hpp"
@@ -14,10 +13,26 @@
 
 namespace covey::redis {
 
+struct running_command;
+class command_slots;
+
+/// The session of a running command.
+class command_owner {
+public:
+  virtual ~command_owner() = default;
+  /// Releases the command's slot, and sends the reply.
+  virtual void end_command(running_command& command, const core::reply& x,
+                           std::optional<std::string_view> text,
+                           uint64_t now_us)
+    = 0;
+};
+
 /// From the start of a command until its reply. A command with one key is also
 /// its own procedure call.
 struct running_command final : pending_call, core::pool_slot {
-  explicit running_command(redis_host& worker) : host(worker) {}
+  running_command(redis_host& worker, command_slots& all,
+                  command_outcomes& counter)
+    : host(worker), slots(all), outcomes(counter) {}
 
   void finish(core::reply&& x) override;
   void finish_with_text(core::reply::kind what, std::string_view text) override;
@@ -27,7 +42,11 @@ struct running_command final : pending_call, core::pool_slot {
   void end(const core::reply& x, std::optional<std::string_view> text = {});
 
   redis_host& host;
+  command_slots& slots;
+  command_outcomes& outcomes;
   std::weak_ptr<port_session> session;
+  /// The same object as `session`.
+  command_owner* owner = nullptr;
   /// The position of the reply in the session's output.
   uint64_t number = 0;
   /// MULTI and the commands that it queues end at once, and have no position of
@@ -51,12 +70,26 @@ struct running_command final : pending_call, core::pool_slot {
 
 /// A continuation holds only the ID or the address of a slot, so it needs no
 /// allocation. A slot's memory is reused by the next command of any connection.
-struct command_slots {
+class command_slots {
+public:
+  command_slots(redis_host& host, command_outcomes& outcomes)
+    : host_(host), outcomes_(outcomes) {}
+
+  running_command& take() {
+    return commands_.take(host_, *this, outcomes_);
+  }
+  /// Null if the command has been released.
+  running_command* find(uint64_t id) {
+    return commands_.find(id);
+  }
   /// A command whose client has gone may never get a reply.
   void remove_abandoned(uint64_t now_us);
   void release(running_command& x);
 
-  core::slot_pool<running_command> commands;
+private:
+  redis_host& host_;
+  command_outcomes& outcomes_;
+  core::slot_pool<running_command> commands_;
 };
 
 } // namespace covey::redis

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/actors/ports/port_session.hpp"
-#include "covey/actors/redis/commands/redis_transaction.hpp"
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
+#include "covey/actors/redis/base/client_link.hpp"
 #include "covey/actors/redis/session/multi_queue.hpp"
 
 #include <memory>
@@ -12,12 +12,24 @@
 
 namespace covey::redis {
 
+/// What a client has seen of the keys that it watches.
+struct watched_keys : key_versions {
+  size_t database = 0;
+  /// For the long keys. The session counts a usual size for every key.
+  core::answer_charge charge{};
+
+  size_t size() const {
+    return versions.size() + tokens.size();
+  }
+};
+
 /// Shared by the session and a running EXEC or WATCH, which may outlive it.
-struct connection_state : connection_flags,
+struct connection_state : client_state,
                           std::enable_shared_from_this<connection_state> {
   connection_state(redis_host& host, redis_client initial)
-    : client(std::move(initial)),
-      keyspace(keyspace_client::for_connection(host)) {}
+    : keyspace(keyspace_client::for_connection(host)) {
+    client = std::move(initial);
+  }
   ~connection_state() {
     *client.is_there = false;
   }
@@ -37,27 +49,17 @@ struct connection_state : connection_flags,
     watched = {};
   }
 
-  redis_client client;
   multi_queue multi;
   watched_keys watched;
   /// Has the database and level of `client` whenever a command starts.
   keyspace_client keyspace;
   /// The database of the next queued command, which a queued SELECT changes.
   size_t queued_database = 0;
-  /// The keyspace that was selected for all of its subscriptions, or
-  /// core::all_keyspaces if there were several.
-  std::string subscribed_keyspace;
   /// Set while a change of subscriptions waits for the other nodes, because its
   /// confirmations must precede the messages.
   std::optional<std::vector<core::shared_message_ptr>> held_messages;
-  /// By redis_host::now_us: the connection's start, and its last command's.
-  uint64_t opened_us = 0;
-  uint64_t active_us = 0;
-  /// When a command has last ended.
-  uint64_t answered_us = 0;
   /// Of the command that is being parsed, or that waits to start.
   size_t parsed_bytes = 0;
-  std::string_view last_command;
 };
 
 } // namespace covey::redis

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/base/redis_request.hpp"
 #include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 

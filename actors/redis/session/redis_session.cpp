@@ -1,12 +1,7 @@
+
 #include "covey/actors/redis/session/redis_session.hpp"
 
-#include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/actors/redis/commands/pubsub_commands.hpp"
-#include "covey/actors/redis/services/blocked_clients.hpp"
-#include "covey/actors/redis/services/failover_watch.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/session/command_outcomes.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
@@ -20,31 +15,6 @@ using core::reply;
 
 /// For a client that has not logged in.
 constexpr core::resp_parser::limits anonymous_limits{10, 16 << 10, 64 << 10, 0};
-
-std::shared_ptr<const std::vector<counted_command>>
-queued_commands(redis_host& host, const connection_state& connection) {
-  auto result = std::make_shared<std::vector<counted_command>>();
-  result->reserve(connection.multi.size());
-  auto database = connection.client.database;
-  for (const auto& x : connection.multi.requests()) {
-    result->push_back(
-      {x.spec, database,
-       host.access().audit_line(connection.client, x, database)});
-    database = database_after(host, x, database);
-  }
-  return result;
-}
-
-void note_start(redis_host& host, const connection_state& connection,
-                const core::command_spec& spec, started_command& out) {
-  out.spec = &spec;
-  out.database = connection.next_database();
-  out.started_us = connection.active_us;
-  out.is_queued = connection.multi.is_open() && !spec.has(flag::no_queue);
-  out.is_dropped = out.is_rejected = false;
-  if (spec.has(flag::runs_queue))
-    out.transaction = queued_commands(host, connection);
-}
 
 core::request_cost cost_of(const running_command& x, const reply& result,
                            uint64_t now_us) {
@@ -66,42 +36,40 @@ size_t argument_bytes(const std::vector<std::string>& xs) {
 
 } // namespace
 
-redis_session::redis_session(redis_host& host, redis_client client,
+redis_session::redis_session(const services& worker, redis_client client,
                              const core::resp_parser::limits& limits,
                              std::function<void()> on_output)
-  : redis_session(host,
-                  std::make_shared<connection_state>(host, std::move(client)),
-                  limits, std::move(on_output)) {}
+  : redis_session(
+    worker, std::make_shared<connection_state>(worker.host, std::move(client)),
+    limits, std::move(on_output)) {}
 
-redis_session::redis_session(redis_host& host,
+redis_session::redis_session(const services& worker,
                              std::shared_ptr<connection_state> state,
                              const core::resp_parser::limits& limits,
                              std::function<void()> on_output)
-  : port_session({host.memory(), host.slicer(),
-                  host.pubsub().subscribers().backlog.charge(),
-                  std::move(on_output)},
+  : port_session({worker.host.memory(), worker.host.slicer(),
+                  worker.clients.backlog.charge(), std::move(on_output)},
                  state),
-    host_(host), state_(std::move(state)), limits_(limits), parser_(limits) {
-  state_->opened_us = state_->active_us = host.now_us();
-  host.sessions()[state_->client.id] = this;
-  ++host.monitor().statistics.connections;
+    worker_(worker), state_(std::move(state)), limits_(limits),
+    parser_(limits) {
+  state_->opened_us = state_->active_us = host_.now_us();
+  worker.clients.add(state_->client.id, *this);
+  ++worker.monitor.statistics.connections;
 }
 
 redis_session::~redis_session() {
-  host_.pubsub().subscriptions().remove_client(state_->client.id);
-  host_.pubsub().tracking().stop(state_->client.id);
-  host_.monitor().commands.remove(state_->client.id);
-  host_.sessions().erase(state_->client.id);
+  worker_.roles.reset(state_->client.id);
+  worker_.clients.remove(state_->client.id);
 }
 
 void redis_session::on_transfer(size_t received, size_t sent) {
-  auto& statistics = host_.monitor().statistics;
+  auto& statistics = worker_.monitor.statistics;
   statistics.bytes_in += received;
   if (received > 0)
     scripts_.forget_misses();
   statistics.bytes_out += state_->has_left ? 0 : sent;
   if (received > 0 && input_bytes() > host_.memory().blocked_input_limit())
-    host_.blocked().unblock(
+    worker_.roles.unblock(
       state_->client.id,
       reply::error("ERR too many commands wait behind this blocking command; "
                    "read its reply before sending more"));
@@ -109,17 +77,17 @@ void redis_session::on_transfer(size_t received, size_t sent) {
 
 bool redis_session::must_keep_reading() const {
   // Only reading reveals that a blocked client has disconnected.
-  return host_.blocked().contains(state_->client.id);
+  return worker_.roles.is_blocked(state_->client.id);
 }
 
 bool redis_session::may_stay_silent() const {
-  return host_.pubsub().subscriptions().contains(state_->client.id)
-         || host_.monitor().commands.contains(state_->client.id);
+  return worker_.roles.is_subscriber(state_->client.id)
+         || worker_.roles.is_monitor(state_->client.id);
 }
 
 void redis_session::drain() {
   port_session::drain();
-  host_.blocked().unblock(state_->client.id, no_reply());
+  worker_.roles.unblock(state_->client.id, no_reply());
 }
 
 port_session::input_state redis_session::state_of_input() const {
@@ -142,15 +110,27 @@ void redis_session::send_ahead(const reply& x) {
   });
 }
 
+bool redis_session::is_at_rest() const {
+  return is_idle() && input_bytes() == 0 && state_->parsed_bytes == 0
+         && !state_->multi.is_open() && state_->watched.size() == 0;
+}
+
+client_buffers redis_session::buffers() const {
+  const auto& multi = state_->multi;
+  return {input_bytes(), replies().output.size(), multi.bytes(),
+          memory_bytes() + backlog(),
+          multi.is_open() ? std::optional{multi.size()} : std::nullopt};
+}
+
 void redis_session::end_input() {
   port_session::end_input();
-  host_.blocked().unblock(state_->client.id);
+  worker_.roles.unblock(state_->client.id);
 }
 
 void redis_session::client_left() {
   port_session::client_left();
-  host_.pubsub().subscriptions().remove_client(state_->client.id);
-  host_.blocked().unblock(state_->client.id);
+  worker_.roles.unsubscribe(state_->client.id);
+  worker_.roles.unblock(state_->client.id);
 }
 
 bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
@@ -158,8 +138,8 @@ bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
     return false;
   // A script or block can commit messages that only this node would publish.
   if (held_.spec->has(flag::script | flag::publishes)
-      && !host_.pubsub().has_announced_messages()) {
-    host_.pubsub().announce_messages(pause_.begin());
+      && !worker_.publisher.has_announced_messages()) {
+    worker_.publisher.announce_messages(pause_.begin());
     if (pause_.is_on())
       return false;
   }
@@ -198,7 +178,7 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
     if (found == outcome::more)
       return false;
     if (found == outcome::command) {
-      held_.swap_line(parser_.arguments);
+      held_.swap_line(worker_.commands, parser_.arguments);
       return is_holding_ = true;
     }
     auto xs = std::exchange(parser_.arguments, {});
@@ -206,8 +186,9 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
     state_->multi.abort();
     state_->closing = found == outcome::error;
     if (!xs.empty())
-      count_outcome(
-        host_, {{redis_request{std::move(xs)}.spec, state_->next_database()}},
+      worker_.outcomes.count(
+        {{redis_request{worker_.commands, std::move(xs)}.spec,
+          state_->next_database()}},
         reply::error(parser_.error), 0);
     refuse(parser_.error, replies);
     if (state_->closing)
@@ -216,7 +197,7 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
 }
 
 void redis_session::refuse(std::string why, reply_queue& replies) {
-  host_.monitor().statistics.count_error(why);
+  worker_.monitor.statistics.count_error(why);
   auto number = replies.open(0);
   order_.skip(number);
   finish(number, reply::error(std::move(why)), {},
@@ -231,7 +212,8 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
   if (auto verb = verb_of(spec))
     ++activity().requests[static_cast<size_t>(*verb)];
   auto bytes = std::exchange(state_->parsed_bytes, 0);
-  auto& command = host_.slots().commands.take(host_);
+  auto& command = worker_.slots.take();
+  command.owner = this;
   command.session = weak_from_this();
   command.replies_early
     = state_->multi.is_open() ? !spec.has(flag::no_queue) : &spec == &multi_;
@@ -248,74 +230,35 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
   state_->active_us = host_.now_us();
   state_->last_command = spec.name;
   order_.begin(command.number, spec, command.claim);
-  note_start(host_, *state_, spec, command.started);
+  worker_.observers.note_start(*state_, spec, command.started);
   constexpr size_t max_short_command_bytes = 1 << 10;
   is_short_step = bytes <= max_short_command_bytes;
   run(held_, command);
-}
-
-std::optional<reply> redis_session::intercept(const redis_request& request,
-                                              bool is_valid) {
-  const auto& client = state_->client;
-  const auto& spec = *request.spec;
-  auto database = state_->next_database();
-  auto reject = [this](std::optional<reply>& error) {
-    state_->multi.abort();
-    return std::move(error);
-  };
-  if (auto error = host_.access().refusal(client, request, database))
-    return reject(error);
-  if (is_valid)
-    if (auto error = merge_refusal(host_, database, request))
-      return reject(error);
-  if (client.is_on_cluster_port && is_valid)
-    if (auto error = host_.failover().redirects.redirect(client, request))
-      return reject(error);
-  // The commands of a transaction count when they are queued.
-  if (is_valid && verb_of(spec) && !spec.has(flag::runs_queue))
-    if (auto error
-        = host_.charge_request(host_.keyspace_id_of(database), &pause_))
-      return reject(error);
-  // Some clients look for other nodes only after a lost connection.
-  if (spec.keys.first != 0 && host_.failover().is_in_minority()
-      && !host_.failover().waits_out_stall(client)
-      && !(may_be_stale(host_, *state_, spec)
-           && host_.failover().tolerates_minority(client))
-      && must_leave(host_, database)) {
-    state_->closing = true;
-    return no_reply();
-  }
-  if (is_valid && client.protocol == 2
-      && host_.pubsub().subscriptions().contains(client.id))
-    return reply_to_subscriber(request);
-  return std::nullopt;
 }
 
 void redis_session::run(redis_request& request, running_command& command) {
   const auto& spec = *request.spec;
   auto& started = command.started;
   auto is_valid = request.is_valid();
-  if (auto result = intercept(request, is_valid)) {
+  if (auto result
+      = worker_.gate.intercept(*state_, request, is_valid, pause_)) {
     started.is_rejected = result->is_error();
     started.is_dropped = state_->closing && !started.is_rejected;
     command.arguments.swap(request.arguments);
     return command.end(*result);
   }
-  if (host_.shared().monitors.load(std::memory_order_relaxed) > 0)
-    host_.monitor().commands.record(state_->client, request, started.database);
-  // If so, run_command replies with the error.
+  // If so, the runner replies with the error.
   started.is_rejected
     = !is_valid
       || (!command.claim.access && spec.needs_linearizable()
           && !access_of(host_, state_->keyspace, spec, request.arguments));
-  auto runs_now = !started.is_rejected && !started.is_queued;
-  if (auto& tracking = host_.pubsub().tracking(); runs_now && !tracking.empty())
-    tracking.note_command(*state_, request, command.number);
+  worker_.observers.note_admission(*state_, request, started, command.number);
   // No command with a key is administrative.
-  if (runs_now && command.claim.is_single_key) {
+  if (!started.is_rejected && !started.is_queued
+      && command.claim.is_single_key) {
     command.is_call = true;
     command.access = *command.claim.access;
-    return run_single_key_call(host_, *state_, request, command);
+    return worker_.runner.run_single_key_call(*state_, request, command);
   }
   is_short_step = false;
   summarize_command(spec, request.arguments, command.summary);
@@ -328,17 +271,16 @@ void redis_session::run(redis_request& request, running_command& command) {
     return command.end(state_->multi.add(std::move(request), bytes,
                                          host_.memory(), state_->client.login));
   } else {
-    started.audit
-      = host_.access().audit(state_->client, request, state_->client.database);
+    worker_.observers.audit(state_->client, request, started);
   }
   begin_trace(*state_, request, command);
   request_traces::scope traced{host_.traces(), command.trace->id};
-  auto done = [&slots = host_.slots(), id = command.id](const reply& x) {
-    if (auto* found = slots.commands.find(id))
+  auto done = [&slots = worker_.slots, id = command.id](const reply& x) {
+    if (auto* found = slots.find(id))
       found->end(x);
   };
-  run_command(spec, {host_, state_->client, std::move(request.arguments), done,
-                     state_.get(), command.claim.joins_pipeline});
+  worker_.runner.run(spec, {host_, state_->client, std::move(request.arguments),
+                            done, state_.get(), command.claim.joins_pipeline});
 }
 
 void redis_session::end_command(running_command& command, const reply& x,
@@ -349,15 +291,18 @@ void redis_session::end_command(running_command& command, const reply& x,
   // A queued command counts as a part of its EXEC.
   if (!command.started.is_queued || x.is_error()) {
     auto cost = cost_of(command, x, now_us);
-    host_.monitor().end(command, state_->client, x, cost.execution_ns / 1000,
-                        now_us);
+    const auto& started = command.started;
+    worker_.monitor.end({*started.spec, started.database, started.is_rejected,
+                         command.arguments, command.summary,
+                         cost.execution_ns / 1000},
+                        state_->client, x, now_us);
     accounts_.count(command, state_->client, cost, now_us);
   }
   order_.end(number, command.claim);
   auto is_early = command.replies_early;
   auto is_muted = command.skips_reply || state_->client.wants_no_replies;
   auto earlier = std::move(command.early_replies);
-  host_.slots().release(command);
+  worker_.slots.release(command);
   if (!is_early)
     return is_muted ? finish(number, no_reply(), {}, earlier)
                     : finish(number, x, text, earlier);
@@ -380,8 +325,7 @@ void redis_session::finish(uint64_t number, const reply& x,
     else if (!is_no_reply(x))
       write_reply(x, state_->client.protocol, out);
   });
-  if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
-    tracking.release(state_->client.id);
+  worker_.roles.note_reply(state_->client.id);
 }
 
 } // namespace covey::redis

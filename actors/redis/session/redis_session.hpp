@@ -5,8 +5,8 @@
 #include "covey/actors/ports/port_session.hpp"
 #include "covey/actors/ports/rate_pause.hpp"
 #include "covey/actors/redis/session/command_accounts.hpp"
-#include "covey/actors/redis/session/command_order.hpp"
-#include "covey/actors/redis/session/command_slots.hpp"
+#include "covey/actors/redis/session/command_gate.hpp"
+#include "covey/actors/redis/session/command_observers.hpp"
 #include "covey/actors/redis/session/script_lookup.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
@@ -18,26 +18,58 @@ namespace covey::redis {
 
 /// Commands that access no data, such as PING, do not count as requests in its
 /// `activity`.
-class redis_session final : public port_session {
+class redis_session final : public port_session,
+                            public client_link,
+                            command_owner {
 public:
-  redis_session(redis_host& host, redis_client client,
+  /// The parts of its worker that a session uses. All outlive the session.
+  struct services {
+    redis_host& host;
+    const core::command_catalog& commands;
+    command_gate& gate;
+    command_runner& runner;
+    command_slots& slots;
+    command_outcomes& outcomes;
+    command_observers& observers;
+    client_directory& clients;
+    client_roles& roles;
+    port_monitor& monitor;
+    message_publisher& publisher;
+    known_scripts& scripts;
+    function_cache& functions;
+  };
+
+  redis_session(const services& worker, redis_client client,
                 const core::resp_parser::limits& limits,
                 std::function<void()> on_output);
   ~redis_session() override;
 
-  void deliver(core::shared_message_ptr message) {
+  connection_state& state() override {
+    return *state_;
+  }
+  std::shared_ptr<client_link> retain() override {
+    return {shared_from_this(), this};
+  }
+  void send_ahead(const core::reply& x) override;
+  void deliver(core::shared_message_ptr message) override {
     if (state_->held_messages)
       state_->held_messages->push_back(std::move(message));
     else
       deliver_shared(std::move(message));
   }
-  /// Sends a reply before the last one of the running exclusive command.
-  void send_ahead(const core::reply& x);
-  const connection_state& state() const {
-    return *state_;
+  size_t backlog() const override {
+    return replies().output.backlog();
   }
-  redis_client& client() {
-    return state_->client;
+  bool has_answered(uint64_t end) const override {
+    return replies().first() >= end;
+  }
+  bool is_at_rest() const override;
+  client_buffers buffers() const override;
+  void set_label(client_label which, std::string_view text) override {
+    activity().labels.set(which, text);
+  }
+  void kill(std::string_view why) override {
+    port_session::kill(why);
   }
   // Both end a blocking command, so that it takes no element that may be lost.
   void end_input() override;
@@ -47,16 +79,9 @@ public:
   }
   bool may_stay_silent() const override;
   void drain() override;
-  /// Whether the replies of all commands before that number are in the output.
-  bool has_answered(uint64_t end) const {
-    return replies().first() >= end;
-  }
-  /// The session's part of `running_command::end`.
-  void end_command(running_command& command, const core::reply& x,
-                   std::optional<std::string_view> text, uint64_t now_us);
 
 private:
-  redis_session(redis_host& host, std::shared_ptr<connection_state> state,
+  redis_session(const services& worker, std::shared_ptr<connection_state> state,
                 const core::resp_parser::limits& limits,
                 std::function<void()> on_output);
 
@@ -78,16 +103,17 @@ private:
   void send_early_replies(reply_queue& replies);
   /// Starts `held_`.
   void start(command_claim& claim, reply_queue& replies);
-  /// The reply to a command that this connection cannot run as usual.
-  std::optional<core::reply> intercept(const redis_request& request,
-                                       bool is_valid);
   void run(redis_request& request, running_command& command);
+  void end_command(running_command& command, const core::reply& x,
+                   std::optional<std::string_view> text,
+                   uint64_t now_us) override;
   void finish(uint64_t number, const core::reply& x,
               std::optional<std::string_view> text, std::string_view earlier);
 
-  redis_host& host_;
+  const services& worker_;
+  redis_host& host_ = worker_.host;
   std::shared_ptr<connection_state> state_;
-  const core::command_spec& multi_ = *redis_commands().find("multi");
+  const core::command_spec& multi_ = *worker_.commands.find("multi");
   core::resp_parser::limits limits_;
   core::resp_parser parser_;
   /// Read and not started yet, or else only memory for the next command.
@@ -96,9 +122,9 @@ private:
   /// As in `running_command`, until the next command takes them. Empty between
   /// runs of `start_next`.
   std::string early_replies_;
-  command_order order_{host_, *state_};
+  command_order order_{host_, worker_.roles, *state_};
   rate_pause pause_{*this};
-  script_lookup scripts_{host_, *this};
+  script_lookup scripts_{host_, worker_.scripts, worker_.functions, *this};
   command_accounts accounts_{host_};
 };
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "covey/actors/ports/rate_pause.hpp"
+#include "covey/actors/redis/services/function_cache.hpp"
+#include "covey/actors/redis/services/known_scripts.hpp"
 #include "covey/actors/redis/session/connection_state.hpp"
 
 #include <set>
@@ -14,8 +16,10 @@ namespace covey::redis {
 class script_lookup {
 public:
   /// `owner` has this object as a member.
-  script_lookup(redis_host& host, port_session& owner)
-    : host_(host), owner_(owner), pause_(owner) {}
+  script_lookup(redis_host& host, known_scripts& known,
+                function_cache& functions, port_session& owner)
+    : host_(host), known_(known), functions_(functions), owner_(owner),
+      pause_(owner) {}
 
   /// Call it just before `request` starts. If it returns false, the session is
   /// resumed later, and calls it again.
@@ -52,6 +56,8 @@ private:
                   wanted_items& out);
 
   redis_host& host_;
+  known_scripts& known_;
+  function_cache& functions_;
   port_session& owner_;
   rate_pause pause_;
   last_read read_;
@@ -60,18 +66,5 @@ private:
   /// A pipeline asks for each missing script only once.
   std::set<std::string> asked_;
 };
-
-/// Makes all nodes read their functions again before they next run one.
-void announce_functions(redis_host& host, std::function<void()> done);
-/// Loads a script on the other nodes too, so that it outlives this one. They
-/// fetch a large script only when they need it.
-void load_script_at_peers(redis_host& host, const std::string& user,
-                          const std::string& source,
-                          std::function<void()> done);
-/// Empties the script caches of the other nodes.
-void flush_scripts_of_peers(redis_host& host, std::function<void()> done);
-/// Answers the queries that this file sends to other nodes.
-void run_script_query(redis_host& host, const std::vector<std::string>& line,
-                      reply_to done);
 
 } // namespace covey::redis

@@ -1,5 +1,7 @@
+
 #include "covey/actors/redis/session/spanning_commands.hpp"
 
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/linearizable/watch_tokens.hpp"
 #include "covey/core/redis/arguments.hpp"
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/session/command_runner.hpp"
+#include "covey/actors/redis/session/redis_call.hpp"
 
 namespace covey::redis {
 

@@ -2,6 +2,8 @@
 
 #define CAF_SUITE redis.access_matrix
 
+#include "covey/actors/redis/base/redis_request.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/tests/actors/redis/test_users.hpp"
 
@@ -129,9 +131,11 @@ CAF_TEST(each command is allowed to exactly the expected users) {
   auto expected = users_by_command();
   for (const auto& spec : redis::redis_commands().rows()) {
     // Internal commands are unknown to clients.
-    if (redis::redis_request{{std::string{spec.name}}}.spec != &spec)
+    if (redis::redis_request{redis::redis_commands(), {std::string{spec.name}}}
+          .spec
+        != &spec)
       continue;
-    const auto& rules = redis::redis_rules().of(spec);
+    const auto& rules = redis::redis_commands().rules().of(spec);
     if (rules.empty())
       CAF_ERROR("no rule for " << std::string{spec.name});
     for (const auto& rule : rules) {

@@ -202,7 +202,7 @@ CAF_TEST(subscribers see only the keyspaces that they may read) {
 CAF_TEST(SLOWLOG and INFO hide the data of other keyspaces) {
   policy.users.back().role = core::cluster_role::monitor;
   host.set_policy(policy);
-  host.monitor().slow_commands.threshold_us = 0;
+  host.port->monitor.slow_commands.threshold_us = 0;
   log_in("dba");
   run("SET visible 1", "MULTI", "SELECT 1", "SET hidden 1", "EXEC",
       "GET hidden");

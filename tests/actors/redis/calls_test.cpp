@@ -4,6 +4,7 @@
 
 #include "covey/actors/ports/call_replies.hpp"
 #include "covey/actors/ports/call_slots.hpp"
+#include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
@@ -193,7 +194,7 @@ CAF_TEST(GET returns what SET has stored whatever it looks like) {
 }
 
 CAF_TEST(the slow log has the arguments as the client has sent them) {
-  auto& log = host.monitor().slow_commands;
+  auto& log = host.port->monitor.slow_commands;
   log.threshold_us = 0;
   auto logged = [&](const std::string& line) {
     send(line);
@@ -212,7 +213,7 @@ CAF_TEST(the slow log has the arguments as the client has sent them) {
 CAF_TEST(a call outlives its session for as long as it takes) {
   send("SET a 1");
   session = connect();
-  host.slots().remove_abandoned(1'000'000'000);
+  host.port->slots.remove_abandoned(1'000'000'000);
   CAF_CHECK_EQUAL(run("GET a"), "$1 1");
   CAF_CHECK_EQUAL((host.counted[{client_verb::put, errc::none}]), 1u);
 }

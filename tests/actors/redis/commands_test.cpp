@@ -1,5 +1,6 @@
 #define CAF_SUITE redis.commands
 
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -2,14 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/redis/commands/script_runner.hpp"
-#include "covey/actors/redis/services/blocked_clients.hpp"
-#include "covey/actors/redis/services/failover_watch.hpp"
-#include "covey/actors/redis/services/known_scripts.hpp"
-#include "covey/actors/redis/services/message_publisher.hpp"
-#include "covey/actors/redis/services/port_access.hpp"
-#include "covey/actors/redis/session/command_slots.hpp"
-#include "covey/actors/redis/session/redis_session.hpp"
+#include "covey/actors/redis/redis_procedures.hpp"
+#include "covey/actors/redis/worker_port.hpp"
 #include "covey/core/base/sha256.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/tests/core/epochs.hpp"
@@ -34,8 +28,19 @@ public:
 
   /// One of several workers; the test carries their tasks.
   fake_host(std::shared_ptr<redis::shared_port_state> node, uint32_t worker)
-    : shared_(std::move(node)),
-      workers_(*this, worker, shared_->client_buffers->workers) {}
+    : memory_(node->client_buffers, 16 << 20) {
+    join_workers(std::move(node), worker);
+    port.emplace(*this, redis::worker_port::node_services{
+                          {std::make_shared<core::access_policy>(), nullptr,
+                           set_databases({"carts", "users"})},
+                          access_services(),
+                          [this] {
+                            return is_fan_out_busy;
+                          },
+                          [] {
+                            return uint64_t{0};
+                          }});
+  }
   fake_host() : fake_host(make_node(1), 0) {}
 
   static std::shared_ptr<redis::shared_port_state> make_node(uint32_t workers) {
@@ -46,7 +51,7 @@ public:
   /// Returns the number of deliveries, or -1 while the message is waiting.
   int64_t publish(const std::string& channel, const std::string& payload) {
     auto result = std::make_shared<int64_t>(-1);
-    pubsub_.publish({0, {channel, payload}}, [result](int64_t count) {
+    port->publisher.publish({0, {channel, payload}}, [result](int64_t count) {
       *result = count;
     });
     return *result;
@@ -71,21 +76,21 @@ public:
     auto file = std::make_shared<core::users_file>();
     for (const auto& name : names)
       file->parse(name + " " + core::sha256_hex("secret"));
-    auto policy = access_.policy();
+    auto policy = port->access.policy();
     policy.file = file;
-    access_.adopt(policy);
+    port->access.adopt(policy);
   }
   void set_policy(const core::access_policy& x) {
-    auto policy = access_.policy();
+    auto policy = port->access.policy();
     policy.cluster = std::make_shared<core::access_policy>(x);
-    access_.adopt(policy);
+    port->access.adopt(policy);
   }
   /// The password of a cluster user is its salt.
   void check_passwords() {
     while (!logins.empty()) {
       auto [x, done] = std::move(logins.front());
       logins.pop_front();
-      const auto* user = access_.policy().cluster->find(x.user);
+      const auto* user = port->access.policy().cluster->find(x.user);
       done(user != nullptr && user->has_password(x.password)
              ? core::login_result{core::login_outcome::accepted,
                                   {x.user, x.password}}
@@ -93,23 +98,15 @@ public:
     }
   }
 
-  redis::port_workers& workers() override {
-    return workers_;
-  }
-  redis::shared_port_state& shared() override {
-    return *shared_;
-  }
-  redis::port_access& access() override {
-    return access_;
+  void deliver_events(uint32_t keyspace, core::operation_events events,
+                      std::function<void()> then) override {
+    port->deliver_events(keyspace, std::move(events), std::move(then));
   }
   void ask(client_op&& op, answer_to done) override {
     pending.push_back({std::move(op), std::move(done)});
   }
   request_meter& meter() override {
     return accounts.of_worker(0);
-  }
-  redis::command_slots& slots() override {
-    return slots_;
   }
   void end_request(size_t, const ended_request& x) override {
     if (x.verb)
@@ -128,21 +125,6 @@ public:
       return done(core::reply::error("ERR not applied"));
     values_.clear();
     done(core::reply::ok());
-  }
-  redis::blocked_clients& blocked() override {
-    return blocked_;
-  }
-  redis::pubsub_hub& pubsub() override {
-    return pubsub_;
-  }
-  redis::failover_watch& failover() override {
-    return failover_;
-  }
-  redis::port_monitor& monitor() override {
-    return monitor_;
-  }
-  std::unordered_map<uint64_t, redis::redis_session*>& sessions() override {
-    return sessions_;
   }
   const core::cluster_view& view() const override {
     return *view_;
@@ -168,9 +150,6 @@ public:
   uint64_t random() override {
     return 0;
   }
-  redis::known_scripts& scripts() override {
-    return scripts_;
-  }
   std::map<std::string, std::string> figures(size_t) const override {
     return {};
   }
@@ -181,6 +160,7 @@ public:
     return slicer_;
   }
 
+  std::optional<redis::worker_port> port;
   std::deque<request> pending;
   /// Requests for these keys, and flushes of these keyspaces, fail.
   std::map<std::string, errc> failures;
@@ -217,7 +197,6 @@ private:
   }
 
   shared_view view_ = default_view();
-  redis::command_slots slots_;
 
   redis::port_access::services access_services() {
     auto note = [this](const std::string& line) {
@@ -298,25 +277,9 @@ private:
     return result;
   }
 
-  std::shared_ptr<redis::shared_port_state> shared_;
-  redis::port_workers workers_;
   std::map<std::string, core::value_state> values_;
   std::map<std::string, uint64_t> versions_;
-  redis::port_access access_{*this,
-                             {std::make_shared<core::access_policy>(), nullptr,
-                              set_databases({"carts", "users"})},
-                             access_services()};
-  redis::known_scripts scripts_{*this, *shared_};
-  redis::blocked_clients blocked_{*this, [] {
-                                    return uint64_t{0};
-                                  }};
-  std::unordered_map<uint64_t, redis::redis_session*> sessions_;
-  redis::pubsub_hub pubsub_{*this, *shared_, workers_.index(), [this] {
-                              return is_fan_out_busy;
-                            }};
-  redis::port_monitor monitor_{*this};
-  redis::failover_watch failover_{*this};
-  core::client_memory memory_{shared_->client_buffers, 16 << 20};
+  core::client_memory memory_;
   uint64_t slicer_clock_us_ = 0;
   core::time_slicer slicer_{[this] {
                               return slicer_clock_us_ += slicer_step_us;
@@ -329,9 +292,8 @@ struct session_fixture {
   connect(const core::transport_identity& transport = {}) {
     redis::redis_client client;
     client.id = ++host.last_client;
-    client.rights = host.access().rights_of(transport);
-    return std::make_shared<redis::redis_session>(
-      host, client, core::resp_parser::limits{}, [] {});
+    client.rights = host.port->access.rights_of(transport);
+    return host.port->open_session(client, core::resp_parser::limits{}, [] {});
   }
   /// Completes all requests. Returns the replies with spaces between lines.
   std::string replies() {

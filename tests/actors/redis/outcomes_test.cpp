@@ -2,6 +2,7 @@
 
 #define CAF_SUITE redis.outcomes
 
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -54,8 +55,8 @@ CAF_TEST(the commands of a transaction count when it runs) {
   CAF_CHECK_EQUAL(puts(errc::bad_message), 1u);
   CAF_CHECK_EQUAL(puts(errc::disk_full), 2u);
   CAF_CHECK_EQUAL(gets(errc::none), 1u);
-  CAF_CHECK_EQUAL(host.monitor().statistics.of("set").calls, 1u);
-  CAF_CHECK_EQUAL(host.monitor().statistics.of("incr").failed, 3u);
+  CAF_CHECK_EQUAL(host.port->monitor.statistics.of("set").calls, 1u);
+  CAF_CHECK_EQUAL(host.port->monitor.statistics.of("incr").failed, 3u);
 }
 
 CAF_TEST(a command counts after its session has ended) {
@@ -104,12 +105,11 @@ CAF_TEST(a wait is charged for each key and refused beyond the budget) {
     std::vector<std::string> line(keys + 2, "0");
     line.front() = "blpop";
     auto error = std::make_shared<std::string>();
-    redis::redis_call call{host, session->client(), std::move(line),
-                           [error](const core::reply& x) {
-                             *error = x.text;
-                           }};
-    call.spec = redis::redis_commands().find("blpop");
-    host.blocked().run(call, group);
+    host.port->blocked.run(
+      session->client(), *redis::redis_commands().find("blpop"),
+      std::move(line), group, true, [error](const core::reply& x) {
+        *error = x.text;
+      });
     return *error;
   };
   CAF_CHECK_EQUAL(wait_for(200'000).substr(0, 3), "OOM");

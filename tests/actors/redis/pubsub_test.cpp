@@ -36,7 +36,7 @@ CAF_TEST(replies stay behind the messages before them) {
   host.publish("a", "y");
   CAF_CHECK_EQUAL(replies(), "*3 $7 message $1 a $1 x *3 $11 unsubscribe $1 a "
                              ":1 *3 $11 unsubscribe $1 b :0");
-  CAF_CHECK_EQUAL(host.pubsub().subscribers().backlog.own(), 0U);
+  CAF_CHECK_EQUAL(host.port->clients.backlog.own(), 0U);
 }
 
 CAF_TEST(PUBLISH waits for the earlier commands of its connection) {
@@ -55,9 +55,9 @@ CAF_TEST(PUBLISH waits while the node is busy with earlier messages) {
   auto subscriber = subscribe("a");
   host.is_fan_out_busy = true;
   CAF_CHECK_EQUAL(run("PUBLISH a x"), "");
-  CAF_CHECK(!host.pubsub().resume());
+  CAF_CHECK(!host.port->resume());
   host.is_fan_out_busy = false;
-  CAF_CHECK(host.pubsub().resume());
+  CAF_CHECK(host.port->resume());
   CAF_CHECK_EQUAL(replies(), ":1");
 }
 
@@ -69,7 +69,7 @@ CAF_TEST(committed messages are published in time slices and in order) {
     core::operation_events events;
     for (auto c : payloads)
       events.messages.push_back({"a", {c}});
-    host.pubsub().dispatch(0, std::move(events), [&completed, name] {
+    host.port->deliver_events(0, std::move(events), [&completed, name] {
       completed += name;
     });
   };
@@ -81,7 +81,7 @@ CAF_TEST(committed messages are published in time slices and in order) {
     CAF_CHECK_EQUAL(replies(), std::string{"*3 $7 message $1 a $1 "} + payload);
     CAF_CHECK_EQUAL(completed, expected);
     CAF_CHECK_EQUAL(host.memory().held() > 0, completed.size() < 3);
-    host.pubsub().resume();
+    host.port->resume();
     host.slicer().next_slice();
   }
 }
@@ -91,7 +91,7 @@ CAF_TEST(subscribers share one copy of a message) {
   for (auto& x : all)
     x = subscribe("a");
   publish_mb("a", 8);
-  CAF_CHECK_LESS(host.pubsub().subscribers().backlog.own(), 9U << 20);
+  CAF_CHECK_LESS(host.port->clients.backlog.own(), 9U << 20);
   CAF_CHECK_LESS(host.memory().held(), 1U << 20);
   CAF_CHECK(!all.back()->kill_reason());
 }
@@ -105,25 +105,25 @@ CAF_TEST(the largest backlog goes when the node has no more room) {
   CAF_CHECK(!slow->kill_reason());
   publish_mb("b", 13);
   CAF_CHECK(slow->kill_reason());
-  CAF_CHECK_EQUAL(host.pubsub().subscribers().backlog.own(), 0U);
+  CAF_CHECK_EQUAL(host.port->clients.backlog.own(), 0U);
 }
 
 CAF_TEST(PUBSUB stops waiting for a silent peer) {
   auto subscriber = subscribe("a");
-  host.pubsub().bus().connect(1);
+  host.port->bus.connect(1);
   CAF_CHECK_EQUAL(run("PUBSUB NUMSUB a"), "");
   host.clock_us += 1'000'000;
-  host.pubsub().surveys().tick();
+  host.port->surveys.tick();
   CAF_CHECK_EQUAL(replies(), "*2 $1 a :1");
 }
 
 CAF_TEST(INFO does not wait for a long scan and then gives it up) {
   send("INFO keyspace");
   host.clock_us += 100'000;
-  host.monitor().keys.tick();
+  host.port->counts.all.tick();
   CAF_CHECK(!session->output().empty());
   host.clock_us += 1'000'000;
-  host.monitor().keys.tick();
+  host.port->counts.all.tick();
   replies();
   send("INFO keyspace");
   CAF_CHECK(host.pending.empty() && !session->output().empty());

@@ -49,7 +49,7 @@ struct fixture : test::session_fixture {
   }
   void advance_ms(uint64_t ms) {
     host.clock_us += ms * 1000;
-    host.failover().tick();
+    host.port->failover.tick();
   }
   void stay_cut_off(uint64_t ms) {
     advance_ms(100);
@@ -172,7 +172,7 @@ CAF_TEST(
 }
 
 CAF_TEST(a change of role closes a connection after its last command) {
-  host.failover().has_one_master = true;
+  host.port->failover.has_one_master = true;
   host.known_roles[0] = {host.self(), {3, {0, 1, 3}}};
   auto idle = connect();
   advance_ms(100);

@@ -1,5 +1,6 @@
 #define CAF_SUITE redis.transaction
 
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -53,7 +54,8 @@ CAF_TEST(a transaction completes after its session is destroyed) {
 
 CAF_TEST(a queue that exceeds its limit is released) {
   redis::multi_queue queue;
-  redis::redis_request request{std::vector<std::string>{"ping"}};
+  redis::redis_request request{redis::redis_commands(),
+                               std::vector<std::string>{"ping"}};
   queue.open();
   CAF_CHECK(!queue.add(request, queue.max_bytes, host.memory()).is_error());
   CAF_CHECK(queue.add(request, 1, host.memory()).is_error());

@@ -28,9 +28,9 @@ struct fixture {
   session_ptr connect(uint32_t worker) {
     redis::redis_client client;
     client.id = ++last_client;
-    client.rights = hosts[worker].access().rights_of({});
-    return std::make_shared<redis::redis_session>(
-      hosts[worker], client, core::resp_parser::limits{}, [] {});
+    client.rights = hosts[worker].port->access.rights_of({});
+    return hosts[worker].port->open_session(client, core::resp_parser::limits{},
+                                            [] {});
   }
   /// Lets the workers run until none has anything left to do.
   void settle() {
@@ -39,8 +39,8 @@ struct fixture {
       auto to = static_cast<uint32_t>(random() % workers);
       auto tasks = from.workers().take_tasks(to);
       for (const auto& task : tasks)
-        task(hosts[to]);
-      if (hosts[to].pubsub().resume() || !tasks.empty())
+        task(hosts[to].workers());
+      if (hosts[to].port->resume() || !tasks.empty())
         idle_turns = 0;
     }
   }
@@ -111,7 +111,7 @@ CAF_TEST(a busy worker stops the reading of messages from other nodes) {
   hosts[1].is_fan_out_busy = true;
   core::message_bus peer;
   peer.connect(0);
-  auto& bus = hosts[0].pubsub().bus();
+  auto& bus = hosts[0].port->bus;
   bus.connect(1);
   std::string payload(1 << 20, 'x');
   for (auto i = 0; i < 8; ++i)
@@ -161,14 +161,14 @@ CAF_TEST(client memory is limited for the node and released by its holder) {
 }
 
 CAF_TEST(a script in use on one worker outlasts the new scripts of another) {
-  hosts[1].scripts().remember("used", "return 1");
+  hosts[1].port->scripts.remember("used", "return 1");
   std::string source(1 << 20, ' ');
   for (auto i = 0; i < 40; ++i) {
-    hosts[2].scripts().remember(std::to_string(i), source);
-    CAF_CHECK(hosts[1].scripts().find("used") != nullptr);
+    hosts[2].port->scripts.remember(std::to_string(i), source);
+    CAF_CHECK(hosts[1].port->scripts.find("used") != nullptr);
   }
-  CAF_CHECK(hosts[0].scripts().find("used") != nullptr);
-  CAF_CHECK(hosts[2].scripts().find("0") == nullptr);
+  CAF_CHECK(hosts[0].port->scripts.find("used") != nullptr);
+  CAF_CHECK(hosts[2].port->scripts.find("0") == nullptr);
 }
 
 CAF_TEST(the slow log counts the entries that workers have discarded) {
