@@ -175,13 +175,20 @@ struct partition_operation {
 inline constexpr uint32_t no_such_range = UINT32_MAX;
 
 struct client_query : client_read, partition_operation {};
+/// Succeeds once a round that begins after this request has confirmed the
+/// leader of `partition` on this node. It has no `operation`.
+struct leader_check : client_read, partition_operation {
+  /// As in `view_terms`. The answer has it as its `version`.
+  uint64_t leadership = 0;
+};
 struct client_execute : client_write, partition_operation {};
 
 /// One request of a client, validated by the gateway.
 struct client_op
   : operation_body<client_get, client_scan, client_feed_read, client_pin,
                    client_mark, client_put, client_mutate, client_restore,
-                   client_transact, client_query, client_execute> {
+                   client_transact, client_query, leader_check,
+                   client_execute> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   uint32_t keyspace = 0;

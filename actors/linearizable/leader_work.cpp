@@ -40,6 +40,8 @@ void leader_work::run(storage::session& session, task x) {
                    : 0;
   if (x.members)
     executor_->sessions().step(*x.members, options_.now_us() / 1000);
+  if (x.wants_basis)
+    basis = executor_->basis_for_views(x.context);
   pieces = executor_->cut_pieces();
   rows_.close();
 }

@@ -46,6 +46,8 @@ public:
     std::shared_ptr<const std::vector<core::uuid>> members{};
     /// The run ends before the first batch of plain reads that needs a file.
     bool may_miss = false;
+    /// The run sets `basis`, if the executor has one.
+    bool wants_basis = false;
   };
 
   /// The rows of `space` have all `last_index` entries of the log applied.
@@ -74,7 +76,8 @@ public:
   /// The effects of the last run, if they were large. The entry that completes
   /// them is still open.
   std::vector<core::raft::entry> pieces;
-  /// Of the last run.
+  /// These two are of the last run.
+  std::optional<core::read_basis> basis;
   size_t deleted_rows = 0;
   /// The plain reads of the last run that had any have needed a file.
   bool expects_misses = false;

@@ -173,6 +173,11 @@ void partition_clients::begin_transaction(uint64_t id, client_op&& op,
 void partition_clients::submit(uint64_t id, open_request& request,
                                client_op&& op, const core::keyspace& ks,
                                const destination& to) {
+  if (const auto* check = op.find<leader_check>()) {
+    request.leadership = check->leadership;
+    return partitions_.check_leader(
+      {id, to.partition, check->leadership, to.deadline_ms});
+  }
   auto spread = ks.layout.may_split ? spread_of(op, ks) : key_spread::together;
   // The Redis port counts the commands of its operations.
   if (to.give_up_us == 0 && request.verb != client_verb::scan
@@ -210,7 +215,7 @@ void partition_clients::submit(uint64_t id, open_request& request,
       to.partition, id,
       to.now_ms + std::min(max_feed_wait_ms, (to.deadline_ms - to.now_ms) / 2));
   }
-  submit_(to.partition, std::move(x.request));
+  partitions_.submit(to.partition, std::move(x.request));
 }
 
 void partition_clients::retry_waiting(const core::cluster_view& view,
@@ -264,7 +269,12 @@ void partition_clients::complete(core::routed_completion&& x,
       return finish_wait(id, *page);
   }
   auto& answer = responses.emplace(request.from);
-  read_completion(x, request.form, answer);
+  if (request.leadership == 0)
+    read_completion(x, request.form, answer);
+  else if (x.what == core::routed_completion::kind::done)
+    answer.version = request.leadership;
+  else
+    answer.code = errc::not_owner;
   answer.execution = std::move(x.times);
   if (request.end_slot != 0)
     answer.next_slot = request.end_slot;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/linearizable/client_translation.hpp"
+#include "covey/actors/linearizable/partition_node.hpp"
 #include "covey/actors/linearizable/step_sender.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
@@ -18,16 +19,13 @@ namespace covey {
 /// responses. The gateway limits their number and size.
 class partition_clients {
 public:
-  using submit_function
-    = std::function<void(const core::partition_id&, core::routed_request&&)>;
-
   /// A retry whose first attempt is older than `max_retry_age_us` is not
-  /// executed, because its request id may have been forgotten. `steps`
-  /// outlives this object.
+  /// executed, because its request id may have been forgotten. Both
+  /// references outlive this object.
   partition_clients(node_context_ptr node, uint64_t max_retry_age_us,
-                    step_sender& steps, submit_function submit)
+                    step_sender& steps, partition_node& partitions)
     : node_(std::move(node)), max_retry_age_us_(max_retry_age_us),
-      steps_(steps), submit_(std::move(submit)) {}
+      steps_(steps), partitions_(partitions) {}
 
   /// `now_ms` is on the router's clock.
   void add(const client_asker_actor& from, client_op&& op,
@@ -60,6 +58,8 @@ private:
     result_form form = result_form::encoded;
     /// A majority of the keyspace's replicas.
     uint32_t needed = 0;
+    /// Of a `leader_check`.
+    uint64_t leadership = 0;
     /// Of an operation on a whole partition.
     uint32_t end_slot = 0;
     /// Set for a request that waits for this partition's change feed.
@@ -103,7 +103,7 @@ private:
   node_context_ptr node_;
   uint64_t max_retry_age_us_;
   step_sender& steps_;
-  submit_function submit_;
+  partition_node& partitions_;
   request_table<open_request> open_;
   std::vector<waiting_request> waiting_;
   core::feed_waits feed_waits_;

@@ -505,6 +505,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   replicas.budget = node->cluster.partition_hosts.budget;
   replicas.large_queue = node->cluster.partition_hosts.large_queue;
   replicas.changes = node->cluster.partition_hosts.changes;
+  replicas.views = node->cluster.partition_hosts.views;
   replicas.audience = node->cluster.partition_hosts.audience;
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
@@ -546,11 +547,8 @@ partition_host_actor::behavior_type partition_host_state::start(
       return now_us() / 1000;
     },
     random_());
-  clients_.emplace(
-    node, execution.request_retention_ms * 1000 / 2, *steps_,
-    [this](const core::partition_id& partition, core::routed_request&& x) {
-      partitions_->submit(partition, std::move(x));
-    });
+  clients_.emplace(node, execution.request_retention_ms * 1000 / 2, *steps_,
+                   *partitions_);
   adopt(view_);
   return handlers();
 }

@@ -12,13 +12,15 @@ using response_kind = core::batch_response::kind;
 
 /// No batch runs while this much is waiting for a majority.
 constexpr uint64_t max_unapplied_bytes = 8 << 20;
-constexpr uint64_t long_operation_memory_us = 1'000'000;
-/// Writes that run about as long as a sync gain more from running beside it
-/// than from sharing a commit.
-constexpr uint64_t slow_run_us = 500;
 /// A helper starts no batch after this time, so that a long queue does not make
 /// its job look like a slow disk.
 constexpr uint64_t helper_turn_us = 50'000;
+
+bool needs_round(const core::raft::group_state& group) {
+  return !group.entries.config().has_quorum([&](core::raft::voter_id id) {
+    return id == group.self;
+  });
+}
 
 bool is_plain_batch(const received_batch& x) {
   return x.batch.is_plain_read;
@@ -85,15 +87,11 @@ partition_leader::partition_leader(const services& host, core::raft::node& raft,
     work_(std::make_shared<leader_work>(host.execution, space,
                                         raft.group().term,
                                         raft.group().entries.last_index())),
-    changes_(host.changes, host.keyspace_of(id)),
+    changes_(host.changes, host.keyspace_of(id)), view_(host.views, id, space),
     copied_rows_(host.jobs, space, host.execution.split_page_bytes) {}
 
 partition_leader::~partition_leader() {
   work_->meter().cancel();
-}
-
-bool partition_leader::is_busy() const {
-  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_);
 }
 
 bool partition_leader::has(const received_batch& x) const {
@@ -114,7 +112,7 @@ bool partition_leader::may_write(const std::vector<received_batch>& queue,
                                  const turn_budget& budget) const {
   const auto& settings = raft_.group().settings;
   if (!budget.may_write || !budget.may_await_sync || !raft_.awaits_flush()
-      || !settings.may_gather() || needs_long_run_ || has_slow_writes_)
+      || !settings.may_gather() || !runs_->may_gather_writes())
     return budget.may_write;
   size_t bytes = 0;
   for (const auto& x : queue)
@@ -125,10 +123,10 @@ bool partition_leader::may_write(const std::vector<received_batch>& queue,
 
 bool partition_leader::has_work(const std::vector<received_batch>& queue,
                                 const turn_budget& budget) const {
-  if (*phase_ != phase::idle)
-    return *phase_ == phase::done;
+  if (!runs_->is(phase::idle))
+    return runs_->is(phase::done);
   if (queue.empty() || is_closed() || is_log_congested()
-      || (needs_long_run_ && budget.long_operations == 0)
+      || (runs_->awaits_long_run() && budget.long_operations == 0)
       || (awaited_memory_ && !awaited_memory_->is_admitted()))
     return false;
   auto reads = [](const received_batch& x) {
@@ -145,14 +143,10 @@ bool partition_leader::has_session_chores() const {
 }
 
 void partition_leader::renew_when_repaired() {
-  // The host learns of damage at its next tick. Lost rows may spoil every term.
-  constexpr uint64_t discovery_us = 100'000;
-  constexpr uint64_t lost_pause_us = 1'000'000;
   auto damage = host_.damaged_spaces.find(space_);
   auto is_repaired = damage == host_.damaged_spaces.end();
   if ((is_repaired || damage->second)
-      && host_.execution.now_us()
-           >= spoiled_us_ + (is_repaired ? discovery_us : lost_pause_us))
+      && runs_->may_renew(host_.execution.now_us(), is_repaired))
     raft_.renew_term();
 }
 
@@ -166,8 +160,8 @@ core::feed_settings partition_leader::feed_in_force() const {
 
 bool partition_leader::has_chores(uint64_t date_ms, bool may_expire,
                                   const core::eviction_limits& limits) const {
-  if (*phase_ != phase::idle)
-    return *phase_ != phase::lent;
+  if (!runs_->is(phase::idle))
+    return !runs_->is(phase::lent);
   const auto* executor = work_->executor();
   // The other chores scan rows outside of operations, and would spoil the term.
   if (host_.damaged_spaces.count(space_) != 0)
@@ -192,7 +186,7 @@ bool partition_leader::expects_hits(const leader_work::task& x) const {
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
-  *phase_ = phase::lent;
+  runs_->lend();
   // A write-out would show the helper parts of the entries that are applied
   // meanwhile, which only the overlay hides.
   std::shared_ptr<const void> hold;
@@ -213,8 +207,8 @@ void partition_leader::lend(leader_work::task x, bool is_long) {
       };
   host_.jobs.add(
     {0, false, std::move(run), is_long},
-    [&host = host_, state = phase_, id = id_, is_long, memory = memory_, hold] {
-      *state = phase::done;
+    [&host = host_, runs = runs_, id = id_, is_long, memory = memory_, hold] {
+      runs->finish();
       host.on_returned(id, is_long);
     });
 }
@@ -239,16 +233,16 @@ void partition_leader::start(std::vector<received_batch>& queue,
                       is_damaged};
   if (chores.value_or(0) != 0 && !is_damaged && has_session_chores())
     x.members = host_.members;
-  may_run_long_
-    = !batches.empty() && budget.long_operations > 0
-      && (needs_long_run_ || host_.execution.now_us() < expects_long_until_us_);
-  needs_long_run_ = needs_long_run_ && !may_run_long_;
-  if (may_run_long_)
+  x.wants_basis = view_.terms() == nullptr && !is_damaged && !is_closed();
+  runs_->begin(!batches.empty() && budget.long_operations > 0,
+               host_.execution.now_us);
+  auto is_long = runs_->runs_long();
+  if (is_long)
     memory_ = std::exchange(awaited_memory_, nullptr);
-  work_->meter().begin_series(may_run_long_, memory_ != nullptr);
-  budget.long_operations -= may_run_long_ ? 1 : 0;
-  if (may_run_long_ || (!budget.rows_are_cached && !expects_hits(x)))
-    return lend(std::move(x), may_run_long_);
+  work_->meter().begin_series(is_long, memory_ != nullptr);
+  budget.long_operations -= is_long ? 1 : 0;
+  if (is_long || (!budget.rows_are_cached && !expects_hits(x)))
+    return lend(std::move(x), is_long);
   if (!budget.rows_are_cached) {
     x.may_miss = true;
     x.chores.reset();
@@ -260,35 +254,37 @@ void partition_leader::start(std::vector<received_batch>& queue,
   auto began_us = has_writes ? host_.execution.now_us() : 0;
   work_->run(host_.store.session(), std::move(x));
   if (has_writes)
-    has_slow_writes_ = host_.execution.now_us() - began_us >= slow_run_us;
-  *phase_ = phase::done;
+    runs_->note_writes(host_.execution.now_us() - began_us);
+  runs_->finish();
 }
 
 void partition_leader::propose(std::vector<received_batch>& queue,
                                turn_budget& budget) {
   if (storage::is_damage(work_->failure())) {
-    *phase_ = phase::spoiled;
-    spoiled_us_ = host_.execution.now_us();
+    runs_->spoil(host_.execution.now_us());
+    view_.withdraw();
     memory_.reset();
     awaited_memory_.reset();
     return;
   }
   host_.store.check(work_->failure());
-  *phase_ = phase::idle;
+  runs_->note_proposed();
   budget.chores -= std::min(budget.chores, work_->deleted_rows);
   auto needs_memory = work_->meter().has_postponed_large_operation();
-  if (work_->meter().has_met_long_operation()) {
-    expects_long_until_us_
-      = host_.execution.now_us() + long_operation_memory_us;
-    needs_long_run_ = !may_run_long_ || needs_memory;
-    budget.activity.long_operations += needs_long_run_ ? 0 : 1;
-  }
+  if (work_->meter().has_met_long_operation()
+      && runs_->note_long_operation(host_.execution.now_us(), needs_memory))
+    ++budget.activity.long_operations;
   auto& batches = work_->batches;
   auto& results = work_->results;
   const auto& group = raft_.group();
   auto pieces = std::exchange(work_->pieces, {});
   auto index = group.entries.last_index() + 1 + pieces.size();
   auto effects = work_->executor()->seal(index);
+  auto basis = std::exchange(work_->basis, std::nullopt);
+  if (!work_->executor()->allows_views() || host_.store.failed())
+    view_.withdraw();
+  else if (basis)
+    view_.publish(std::move(*basis), needs_round(group));
   changes_.proposed(index, work_->executor()->take_changes());
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
   lock_waiters_.merge(work_->executor()->take_lock_waiters());
@@ -334,18 +330,19 @@ void partition_leader::execute(std::vector<received_batch>& queue,
                                const core::partition_settings& settings,
                                core::host_context context,
                                turn_budget& budget) {
-  if (*phase_ == phase::done) {
+  if (runs_->is(phase::done)) {
     propose(queue, budget);
     // Another partition may be waiting to run a long operation.
-    if (may_run_long_)
+    if (runs_->runs_long())
       return;
   }
-  if (*phase_ == phase::spoiled)
+  if (runs_->is(phase::spoiled))
     return renew_when_repaired();
-  if (*phase_ != phase::idle)
+  if (!runs_->is(phase::idle))
     return;
   if (settings_.epoch < settings.epoch) {
     settings_ = settings;
+    view_.withdraw();
     fence_index_ = raft_.as_leader()->propose(core::effects_of(settings));
   }
   context.era = raft_.group().era();
@@ -362,19 +359,37 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   if (settings.eviction.max_bytes != settings_.eviction.max_bytes)
     context.eviction.limits = {};
   context.reads_ahead = copied_rows_.is_running();
-  needs_long_run_ = needs_long_run_ && !queue.empty();
+  if (queue.empty())
+    runs_->note_empty_queue();
+  if (auto* executor = work_->executor())
+    view_.report_usage(*executor);
   // A leader that cannot run its operation must not hold up the others.
   if (awaited_memory_
-      && (!needs_long_run_ || is_closed() || is_log_congested()))
+      && (!runs_->awaits_long_run() || is_closed() || is_log_congested()))
     awaited_memory_.reset();
   start(queue, context, budget);
-  if (*phase_ == phase::done)
+  if (runs_->is(phase::done))
     propose(queue, budget);
+}
+
+void partition_leader::hold(addressed_response x) {
+  held_.push_back({0, raft_.as_leader()->request_round({}), std::move(x), {}});
+}
+
+void partition_leader::tick(bool has_date) {
+  if (!has_date)
+    view_.withdraw();
+  if (auto* executor = runs_->is(phase::idle) ? work_->executor() : nullptr)
+    view_.report_usage(*executor);
 }
 
 void partition_leader::release(std::vector<addressed_response>& out) {
   const auto& group = raft_.group();
-  if (*phase_ != phase::lent && work_->executor() != nullptr)
+  // Another voter could be elected once it has the new configuration.
+  if (const auto* terms = view_.terms();
+      terms != nullptr && !terms->needs_round && needs_round(group))
+    view_.withdraw();
+  if (!runs_->is(phase::lent) && work_->executor() != nullptr)
     work_->executor()->applied(group.applied);
   changes_.applied(group.applied);
   // A notice need not wait for the commit, because the request that follows
@@ -401,6 +416,7 @@ void partition_leader::release(std::vector<addressed_response>& out) {
 }
 
 void partition_leader::abandon(std::vector<addressed_response>& out) {
+  view_.withdraw();
   for (auto& x : std::exchange(held_, {})) {
     x.response.second.what = response_kind::abandoned;
     x.response.second.results = {};

@@ -6,8 +6,10 @@
 #include "covey/actors/linearizable/leader_work.hpp"
 #include "covey/actors/linearizable/partition_store.hpp"
 #include "covey/actors/linearizable/read_ahead.hpp"
+#include "covey/actors/linearizable/view_publisher.hpp"
 #include "covey/actors/node/operation_queue.hpp"
 #include "covey/actors/node/partition_report.hpp"
+#include "covey/core/linearizable/run_planner.hpp"
 
 #include <deque>
 #include <set>
@@ -66,6 +68,7 @@ public:
     std::function<uint32_t(core::partition_id)> keyspace_of;
     std::shared_ptr<operation_queue> large_queue;
     size_t max_large_operations = 0;
+    host_views& views;
     /// The spaces with unrepaired damage, and whether all of that is lost.
     std::map<uint32_t, bool> damaged_spaces{};
     /// Sorted. Null while the `session_sweeper` must not run.
@@ -107,7 +110,18 @@ public:
              : 0;
   }
   /// A long operation is running, or waits for its turn.
-  bool is_busy() const;
+  bool is_busy() const {
+    return runs_->is_busy();
+  }
+  /// Whether plain reads may run beside the executor, which is on a helper for
+  /// long. Their responses go to `hold`.
+  bool is_bypassed() const {
+    return runs_->is(phase::lent) && runs_->runs_long()
+           && view_.terms() != nullptr;
+  }
+  view_publisher& view() {
+    return view_;
+  }
   /// Whether this batch is being executed.
   bool has(const received_batch& x) const;
   /// Returns true if a script was running, and will be rolled back.
@@ -126,16 +140,17 @@ public:
   void execute(std::vector<received_batch>& queue,
                const core::partition_settings& settings,
                core::host_context context, turn_budget& budget);
+  /// Keeps the response to a plain read until a new round is confirmed.
+  void hold(addressed_response x);
+  /// `has_date`: the node's clock can be trusted.
+  void tick(bool has_date);
   /// Appends the responses that may leave now.
   void release(std::vector<addressed_response>& out);
   /// Responds to all batches, because the term has ended.
   void abandon(std::vector<addressed_response>& out);
 
 private:
-  /// `done`: the results of a run are not proposed yet.
-  /// `spoiled`: the executor has met damage outside an operation, so nothing
-  /// that it knows can be trusted for the rest of the term.
-  enum class phase : uint8_t { idle, lent, done, spoiled };
+  using phase = core::run_planner::phase;
   using queue_place = std::shared_ptr<operation_queue::place>;
   /// Results that wait until `index` is applied and `round` is confirmed.
   struct held_response {
@@ -169,22 +184,15 @@ private:
   core::partition_settings settings_;
   std::shared_ptr<leader_work> work_;
   /// Shared with the continuation of a helper's run.
-  std::shared_ptr<phase> phase_ = std::make_shared<phase>(phase::idle);
-  bool may_run_long_ = false;
-  /// The last run of writes was too slow for the next to wait for a sync.
-  bool has_slow_writes_ = false;
-  /// An operation was postponed, and has not run again.
-  bool needs_long_run_ = false;
+  std::shared_ptr<core::run_planner> runs_
+    = std::make_shared<core::run_planner>();
   /// Of a postponed large operation, and of the current run if it may be large.
   queue_place awaited_memory_;
   queue_place memory_;
-  /// Until then batches go to a helper at once, so that no work is repeated.
-  uint64_t expects_long_until_us_ = 0;
   /// Reads see the pending writes, and wait for them, until this entry is
   /// applied.
   uint64_t fence_index_ = 0;
   bool records_changes_ = false;
-  uint64_t spoiled_us_ = 0;
   core::split_report splits_;
   core::lock_report locks_;
   std::optional<core::room_claim> room_;
@@ -196,6 +204,7 @@ private:
   /// And those to tell that a lock has ended.
   std::set<uint32_t> lock_waiters_;
   change_reporter changes_;
+  view_publisher view_;
   read_ahead copied_rows_;
 };
 

@@ -420,6 +420,8 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   if (jobs_.has_jobs())
     out.jobs = jobs_.take();
   out.completions = router_.take_completions();
+  if (!checks_.empty())
+    checks_.collect(replicas(), now_ms(), out.completions);
   out.feed_notices.swap(feed_notices_);
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
   if (majority_ms_ != UINT64_MAX)

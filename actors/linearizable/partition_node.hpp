@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/linearizable/erasure_preparation.hpp"
+#include "covey/actors/linearizable/leader_checks.hpp"
 #include "covey/actors/linearizable/replica_set.hpp"
 #include "covey/actors/linearizable/row_repairer.hpp"
 #include "covey/core/linearizable/batch_router.hpp"
@@ -72,6 +73,10 @@ public:
   void adopt(replica_set::view_handle view);
   /// `partition` must be in the share.
   void submit(const core::partition_id& partition, core::routed_request&& x);
+  /// Its completion is among those of the requests.
+  void check_leader(const leader_checks::check& x) {
+    checks_.add(x, replicas());
+  }
   /// Takes a result of `core::route_frame`. Returns false if the frame is
   /// malformed or concerns a partition outside the share.
   bool receive(core::member_index from, const core::shared_bytes& frame);
@@ -129,6 +134,7 @@ private:
   std::mt19937_64 random_;
   core::batch_router router_;
   core::host_monitor monitor_;
+  leader_checks checks_{options_.replicas.execution.planted};
   job_queue jobs_;
   std::optional<replica_set> replicas_;
   /// Exists with `replicas_`.

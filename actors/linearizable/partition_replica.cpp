@@ -15,7 +15,8 @@ partition_replica::partition_replica(const partition_leader::services& host,
 void partition_replica::submit(received_batch x) {
   if (x.batch.may_be_stale) {
     if (!stale_)
-      stale_ = std::make_unique<stale_reader>(host_, id_, space_, stale_load_);
+      stale_
+        = std::make_unique<applied_reader>(host_, id_, space_, stale_load_);
     stale_->submit(std::move(x));
   } else if (!leader_ || !leader_->has(x)) {
     queue_batch(queue_, std::move(x));
@@ -30,7 +31,8 @@ bool partition_replica::is_serving() const {
 
 bool partition_replica::has_work(const turn_budget& budget) const {
   return (is_serving() && (!leader_ || leader_->has_work(queue_, budget)))
-         || (stale_ && stale_->has_work(budget));
+         || (stale_ && stale_->has_work(budget))
+         || (beside_ && beside_->has_work(budget));
 }
 
 void partition_replica::execute(const core::partition_settings& settings,
@@ -42,8 +44,39 @@ void partition_replica::execute(const core::partition_settings& settings,
     leader_term_ = raft_.group().term;
     leader_.emplace(host_, raft_, id_, space_);
   }
-  if (leader_term_ == raft_.group().term)
-    leader_->execute(queue_, settings, context, budget);
+  if (leader_term_ != raft_.group().term)
+    return;
+  leader_->execute(queue_, settings, context, budget);
+  if (beside_ || leader_->is_bypassed())
+    read_beside_leader(context, budget);
+}
+
+void partition_replica::read_beside_leader(core::host_context context,
+                                           turn_budget& budget) {
+  if (!beside_)
+    beside_ = std::make_unique<applied_reader>(host_, id_, space_, stale_load_);
+  beside_->collect_returned(budget);
+  if (leader_->is_bypassed()) {
+    auto plain = std::stable_partition(
+      queue_.begin(), queue_.end(), [](const received_batch& x) {
+        return !x.batch.is_plain_read || x.batch.is_bulk;
+      });
+    for (auto i = plain; i != queue_.end(); ++i)
+      beside_->submit(std::move(*i));
+    queue_.erase(plain, queue_.end());
+    context.era = raft_.group().era();
+    apply_settings(host_.store.settings().of(space_), context);
+    beside_->execute(std::move(context), std::nullopt, budget);
+  } else {
+    beside_->give_back(queue_);
+  }
+  std::vector<addressed_response> responses;
+  beside_->release(responses);
+  for (auto& x : responses)
+    leader_->hold(std::move(x));
+  leader_->view().note_keys(beside_->used_keys);
+  if (!beside_->has_batches() && !leader_->is_bypassed())
+    beside_.reset();
 }
 
 void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
@@ -91,6 +124,10 @@ partition_replica::finish(std::vector<addressed_response>& responses,
   const auto& group = raft_.group();
   if (leader_ && (!leads || leader_term_ != group.term)) {
     leader_->abandon(responses);
+    if (auto reader = std::exchange(beside_, nullptr)) {
+      reader->refuse(budget, true);
+      reader->release(responses);
+    }
     if (!is_planted(group.settings.planted,
                     core::raft::planted_bug::keep_overlay))
       leader_.reset();

@@ -3,8 +3,8 @@
 
 #pragma once
 
+#include "covey/actors/linearizable/applied_reader.hpp"
 #include "covey/actors/linearizable/partition_leader.hpp"
-#include "covey/actors/linearizable/stale_reader.hpp"
 #include "covey/core/linearizable/stale_reads.hpp"
 
 namespace covey {
@@ -38,7 +38,8 @@ public:
 
   void submit(received_batch x);
   bool has_batches() const {
-    return !queue_.empty() || has_stale_reads();
+    return !queue_.empty() || has_stale_reads()
+           || (beside_ && beside_->has_batches());
   }
   bool has_stale_reads() const {
     return stale_ && stale_->has_batches();
@@ -83,6 +84,19 @@ public:
     return leader_ && leader_->kill_script();
   }
 
+  /// As `view_terms::leadership`, or 0 unless this replica leads.
+  uint64_t leadership() {
+    return leader_ && raft_.as_leader() != nullptr
+               && leader_term_ == raft_.group().term
+             ? leader_->view().leadership()
+             : 0;
+  }
+  /// As in `partition_leader`.
+  void tick(bool has_date) {
+    if (leader_)
+      leader_->tick(has_date);
+  }
+
   /// As `partition_leader::execute`, if this replica is a serving leader.
   void execute(const core::partition_settings& settings,
                const core::host_context& context, turn_budget& budget);
@@ -99,6 +113,8 @@ public:
 
 private:
   bool is_serving() const;
+  /// Lets plain reads pass a long operation.
+  void read_beside_leader(core::host_context context, turn_budget& budget);
 
   const partition_leader::services& host_;
   core::partition_id id_;
@@ -109,10 +125,12 @@ private:
   /// Of the term `leader_term_`.
   std::optional<partition_leader> leader_;
   uint64_t leader_term_ = 0;
+  /// Of that term, while a long operation runs.
+  std::unique_ptr<applied_reader> beside_;
   core::replica_freshness freshness_;
   core::stale_load stale_load_;
   /// Of the current copy; null until the first stale read.
-  std::unique_ptr<stale_reader> stale_;
+  std::unique_ptr<applied_reader> stale_;
 };
 
 } // namespace covey

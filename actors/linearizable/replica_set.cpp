@@ -141,7 +141,9 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                 return keyspace_of(id)->id;
               },
               options.large_queue,
-              options.large_operations},
+              options.large_operations,
+              options.views->by_worker.at(options.share.worker)},
+    published_rows_(services_.views, store_.rows(), options.execution.planted),
     retention_(*options.budget, options.retained_bytes),
     reserve_(options.reserve_bytes / options.share.workers) {
   budget_.long_operations = options.long_operations;
@@ -317,6 +319,15 @@ void replica_set::submit(core::member_index from, core::batch x) {
   }
 }
 
+std::optional<uint64_t> replica_set::request_round(const core::partition_id& id,
+                                                   uint64_t leadership) {
+  auto* replica = find(id);
+  if (replica == nullptr || replica->leadership() != leadership)
+    return std::nullopt;
+  dirty_.insert(id);
+  return replica->raft().as_leader()->request_round({});
+}
+
 void replica_set::peer_changed(const core::peer_host& peer,
                                core::host_monitor::news what) {
   using news = core::host_monitor::news;
@@ -362,6 +373,8 @@ uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
     auto member = member_of(voter);
     return member ? hosts.heard_ms(*member, id) : 0;
   };
+  if (raft.as_leader() != nullptr)
+    x.replica->tick(trusts_clock(x, now));
   if (!raft.is_asleep()) {
     auto excuses = [&](core::raft::voter_id voter) {
       auto member = member_of(voter);
@@ -448,6 +461,7 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
       return x.second->quota.max_mb != 0 || !x.second->table_max_mb.empty();
     }));
   resume();
+  published_rows_.publish();
   budget_.activity.slowed_ticks += budget_.may_write ? 0 : 1;
   return majority_ms;
 }
@@ -654,6 +668,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
     log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
   }
   store_.commit();
+  published_rows_.publish();
   for (auto [id, x] : active) {
     finish(id, *x, out);
     if (x->replica->has_work(budget_) && trusts_clock(*x, now))

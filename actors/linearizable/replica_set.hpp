@@ -40,6 +40,8 @@ struct replica_set_options {
   core::host_share share;
   std::shared_ptr<change_queue> changes = std::make_shared<change_queue>();
   std::shared_ptr<core::message_audience> audience;
+  /// The hosts of a node share one.
+  std::shared_ptr<node_views> views = std::make_shared<node_views>();
   /// The hosts of a node share one, so that the next two limits are per node.
   std::shared_ptr<core::replica_budget> budget
     = std::make_shared<core::replica_budget>();
@@ -115,6 +117,10 @@ public:
   void receive(core::member_index from, core::group_message x,
                const core::host_monitor& hosts);
   void submit(core::member_index from, core::batch x);
+  /// The round that will confirm a `view_terms::leadership`, unless it has
+  /// ended.
+  std::optional<uint64_t> request_round(const core::partition_id& id,
+                                        uint64_t leadership);
   /// Null if the partition has no replica here.
   partition_replica* find(const core::partition_id& id);
   void peer_changed(const core::peer_host& peer, core::host_monitor::news what);
@@ -201,6 +207,7 @@ private:
   std::mt19937_64 random_;
   partition_store store_;
   partition_leader::services services_;
+  row_publisher published_rows_;
   view_handle view_;
   std::optional<core::partition_placement> placement_;
   std::shared_ptr<const std::vector<core::uuid>> member_ids_;

@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/node/clients/change_queue.hpp"
+#include "covey/actors/node/clients/published_views.hpp"
 #include "covey/actors/node/doubt_state.hpp"
 #include "covey/actors/node/operation_queue.hpp"
 #include "covey/core/linearizable/host_share.hpp"
@@ -34,7 +35,7 @@ partition_signals::partition_signals()
     changes(std::make_shared<change_queue>()),
     audience(std::make_shared<audience_slot>()),
     large_queue(std::make_shared<operation_queue>()),
-    hosts_(core::max_partition_hosts) {}
+    views(std::make_shared<node_views>()), hosts_(core::max_partition_hosts) {}
 
 std::vector<replica_report> partition_signals::replicas() const {
   std::vector<replica_report> result;

@@ -20,6 +20,7 @@ class audience_slot;
 class change_queue;
 class doubt_state;
 class operation_queue;
+struct node_views;
 
 namespace core {
 class replica_budget;
@@ -90,6 +91,7 @@ public:
   const std::shared_ptr<change_queue> changes;
   const std::shared_ptr<audience_slot> audience;
   const std::shared_ptr<operation_queue> large_queue;
+  const std::shared_ptr<node_views> views;
   /// The sequence of the last batch sent to any partition.
   /// Written by: every partition host. The first host to start chooses the
   /// initial value, and all hosts then only increment it, so that no two

@@ -64,7 +64,8 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
   known = &lane;
   lane.owner = shared_from_this();
   lane.target = target;
-  lane.omits_sources = lane.must_send_sources = lane.has_waited = false;
+  lane.omits_sources = lane.must_send_sources = lane.has_waited
+    = lane.needs_executor = false;
   lane.calls.push_back(x);
   // A full disk refuses a key's batch as a whole, so a delete that comes first
   // must not share its request with the writes that it makes room for.
@@ -75,10 +76,10 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
 }
 
 void call_pipeline::send_next(call_lane& from, bool may_share) {
-  if (from.calls.first()->has_leader)
-    host_.calls().to_leaders.add(from, may_share);
-  else
+  if (!from.calls.first()->has_leader)
     send_to_key(from);
+  else if (auto& calls = host_.calls(); !calls.on_views.read(from))
+    calls.to_leaders.add(from, may_share);
 }
 
 void call_pipeline::send_to_key(call_lane& from) {
@@ -103,14 +104,8 @@ void call_pipeline::send_to_key(call_lane& from) {
 void call_pipeline::complete(keyspace_host& host, call_lane& first,
                              client_answer& response) {
   if ((first.omits_sources || first.next != nullptr)
-      && has_no_replies(response)) {
-    for (auto* next = &first; next != nullptr;) {
-      auto& lane = *std::exchange(next, next->next);
-      lane.must_send_sources = true;
-      lane.owner->resume(lane, false);
-    }
-    return;
-  }
+      && has_no_replies(response))
+    return repeat(first);
   size_t sent = 0;
   for (const auto* lane = &first; lane != nullptr; lane = lane->next)
     sent += lane->sent;
@@ -125,6 +120,14 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
     // If the leader has stopped early, the calls of other connections must not
     // come first again.
     lane.owner->resume(lane, count == lane.sent);
+  }
+}
+
+void call_pipeline::repeat(call_lane& first) {
+  for (auto* next = &first; next != nullptr;) {
+    auto& lane = *std::exchange(next, next->next);
+    lane.must_send_sources = lane.needs_executor = true;
+    lane.owner->resume(lane, false);
   }
 }
 

@@ -30,6 +30,8 @@ struct call_lane : core::pool_slot {
   bool must_send_sources = false;
   /// It has waited for room for its sources, and has not sent them since.
   bool has_waited = false;
+  /// Its calls are being repeated, and must not run on a view.
+  bool needs_executor = false;
   /// For the sources of the request in flight.
   core::source_window::reservation copies;
   /// Among the unsent lanes of its owner, or the lanes of its request.
@@ -61,6 +63,8 @@ public:
   /// and of the lanes linked to it. Then sends their next calls.
   static void complete(keyspace_host& host, call_lane& first,
                        client_answer& response);
+  /// Sends the calls of these lanes again, to the executor of their leader.
+  static void repeat(call_lane& first);
 
 private:
   uint64_t target_of(const pending_call& x, const core::keyspace* ks) const;

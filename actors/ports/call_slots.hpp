@@ -4,6 +4,7 @@
 
 #include "covey/actors/ports/call_pipeline.hpp"
 #include "covey/actors/ports/leader_requests.hpp"
+#include "covey/actors/ports/view_reads.hpp"
 #include "covey/core/flow/source_window.hpp"
 
 #include <utility>
@@ -33,12 +34,13 @@ struct call_slots {
   };
 
   explicit call_slots(keyspace_host& host)
-    : traces(host.traces()), to_leaders(host) {}
+    : traces(host.traces()), to_leaders(host), on_views(host) {}
 
   request_traces& traces;
   core::slot_pool<owned_call> owned_calls;
   core::slot_pool<call_lane> lanes;
   leader_requests to_leaders;
+  view_reads on_views;
   core::source_window sources;
 };
 

@@ -371,6 +371,7 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   own.key = own.own_key;
   own.access = x.access;
   own.may_be_stale = x.may_be_stale;
+  own.needs_executor = x.needs_executor;
   own.messages = x.messages;
   own.sources.swap(x.sources);
   own.has_leader = x.keys.has_leader();

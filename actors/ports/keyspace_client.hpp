@@ -30,6 +30,7 @@ struct procedure_call {
   /// As in `pending_call`.
   call_messages messages = call_messages::none;
   std::vector<call_source> sources{};
+  bool needs_executor = false;
 };
 
 /// What `keyspace_client::watch` has seen.

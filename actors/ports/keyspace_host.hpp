@@ -6,6 +6,7 @@
 #include "covey/actors/ports/request_board.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/flow/client_memory.hpp"
+#include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/linearizable/rows/operation_events.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
@@ -71,6 +72,8 @@ public:
   virtual uint64_t random() = 0;
   virtual const core::client_memory& memory() const = 0;
   virtual request_meter& meter() = 0;
+  /// All work for clients runs through it.
+  virtual core::time_slicer& slicer() = 0;
   /// The size limit of one reply.
   virtual size_t most_answer_bytes() const {
     return 32 << 20;

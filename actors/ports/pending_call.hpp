@@ -70,6 +70,9 @@ struct pending_call {
   call_access access = call_access::reads;
   /// A read that a nearby replica of a linearizable keyspace may serve.
   bool may_be_stale = false;
+  /// A read that must not run on the leader's published view, because it may
+  /// take long, or because the client expects invalidations after it.
+  bool needs_executor = false;
   /// Both only in a linearizable keyspace.
   call_messages messages = call_messages::none;
   std::vector<call_source> sources;

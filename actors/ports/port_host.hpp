@@ -5,7 +5,6 @@
 
 #include "covey/actors/node/ended_request.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
-#include "covey/core/flow/time_slicer.hpp"
 #include "covey/messages/login.hpp"
 
 #include <functional>
@@ -31,7 +30,6 @@ public:
     return error_reply({errc::overloaded});
   }
 
-  virtual core::time_slicer& slicer() = 0;
   /// Adopts the newest view and time. Commands that have arrived since the last
   /// call must not run before the next one.
   virtual void refresh() = 0;

@@ -37,6 +37,10 @@ public:
   bool is_usable() const {
     return blocked_until_ <= applied_;
   }
+  /// The same for readers that see neither the pending writes nor the locks.
+  bool is_usable_elsewhere() const {
+    return is_usable() && !may_be_acknowledged();
+  }
   /// Makes operations read the applied rows, or the overlay again.
   void set_open(bool is_open, leader_notes& notes);
   row_reader& rows_of_operations() {

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/executor.hpp"
 
 #include "covey/core/linearizable/failed_calls.hpp"
+#include "covey/core/linearizable/rows/use_table.hpp"
 #include "covey/core/linearizable/shared_sources.hpp"
 
 #include <algorithm>
@@ -105,8 +106,13 @@ bool executor::run_item(const batch& x, const batch_item& item,
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
     return true;
   }
-  if (result.status == operation_status::postponed)
+  if (result.status == operation_status::postponed && !reads_applied_rows_)
     return false;
+  // The sender moves a long read out of the lanes of the plain ones.
+  if (result.status == operation_status::postponed) {
+    write_result(out, {operation_status::deferred, {}, {}});
+    return false;
+  }
   if (locks.is_in_use() && result.status != operation_status::locked)
     locks.end_operation();
   write_result(out, result);
@@ -197,6 +203,32 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     retries_.remember_batch(sender, x,
                             kept_results_.empty() ? results : kept_results_);
   return results;
+}
+
+bool executor::allows_views() const {
+  if (is_planted(options_.planted, raft::planted_bug::publish_view_with_locks))
+    return rows_.plain_reads.is_usable();
+  return rows_.plain_reads.is_usable_elsewhere() && !rows_.has_locks()
+         && !rows_.is_damaged();
+}
+
+std::optional<read_basis> executor::basis_for_views(const host_context& host) {
+  if (!host.may_read_applied_rows || !allows_views())
+    return std::nullopt;
+  auto context = follow_host(host, evictor_, splits_);
+  if (!allows_views() || context.is_changing_range()
+      || context.first_slot >= context.end_slot)
+    return std::nullopt;
+  return read_basis{context, rows_.totals()};
+}
+
+void executor::note_usage(read_usage& x) {
+  if (auto* uses = rows_.notes().uses)
+    for (auto hash : x.keys)
+      uses->note_hash(hash, rows_.totals());
+  for (auto& [head, commands] : x.samples)
+    splits_.note_elsewhere(head, commands);
+  x = {};
 }
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire,

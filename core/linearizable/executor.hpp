@@ -9,6 +9,7 @@
 #include "covey/core/linearizable/session_sweeper.hpp"
 #include "covey/core/linearizable/splits/partition_splits.hpp"
 #include "covey/core/linearizable/transactions/participant.hpp"
+#include "covey/core/linearizable/view_executor.hpp"
 
 namespace covey::core {
 
@@ -43,6 +44,13 @@ public:
   bool may_read_applied_rows() const {
     return rows_.plain_reads.is_usable();
   }
+  /// Whether other threads may read the applied rows, given a `read_basis` that
+  /// this executor has returned since this was last false.
+  bool allows_views() const;
+  /// Like `run`, this may add to the open entry. Empty unless `allows_views`.
+  std::optional<read_basis> basis_for_views(const host_context& host);
+  /// Takes it out of `x`.
+  void note_usage(read_usage& x);
   /// Of the last `run`. A batch whose results were remembered took no time.
   execution_times take_times() {
     return runner_.timer.take();

@@ -77,7 +77,7 @@ uint64_t stale_executor::settled_ms(row_reader& stored, uint64_t current_ms) {
 
 std::string stale_executor::run(row_reader& stored, const batch& x,
                                 const host_context& host,
-                                read_horizon horizon) {
+                                std::optional<read_horizon> horizon) {
   auto for_leader = [] {
     return operation_result{operation_status::deferred, {}, {}};
   };
@@ -87,8 +87,8 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   if (stored.has_missed())
     return {};
   execution_context context{host, host.initial_range};
-  context.is_stale = true;
-  context.logs_expiry = false;
+  context.is_stale = horizon.has_value();
+  context.logs_expiry = !horizon;
   owned_range range{rows};
   range.follow(context);
   load_.follow(context.split, now_us);
@@ -100,8 +100,13 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   }
   auto is_usable
     = !rows.is_damaged()
-      && (!context.split.may_split
-          || settled_ms(stored, horizon.current_ms) >= horizon.required_ms);
+      && (!context.split.may_split || !horizon
+          || settled_ms(stored, horizon->current_ms) >= horizon->required_ms);
+  if (!horizon) {
+    rows.plain_reads.set_open(true, rows.notes());
+    rows.notes().hides_pending_writes = true;
+    rows.notes().used_keys = context.eviction.is_on() ? &used_keys : nullptr;
+  }
   operation_runner runner{rows,
                           options_,
                           0,
@@ -121,12 +126,13 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
     if (!results.empty() && runner.must_stop(results.size()))
       break;
     runner.timer.begin_item();
+    auto bytes = expand_sources(x.items, item, expanded);
     auto has_run = is_usable && (range.admits(item, context) || ignores_range)
-                   && runner.run_encoded(
-                     expand_sources(x.items, item, expanded), context, result);
+                   && (horizon || is_plain_read(bytes))
+                   && runner.run_encoded(bytes, context, result);
     auto status = has_run ? result.status : operation_status::deferred;
     // Only a leader admits large operations.
-    if (status == operation_status::postponed
+    if (status == operation_status::postponed && horizon
         && !context.meter->has_postponed_large_operation())
       break;
     auto is_served = status == operation_status::ok

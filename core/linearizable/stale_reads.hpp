@@ -72,8 +72,12 @@ public:
   /// Returns the encoded results of the first items. An item that only the
   /// leader can run gets the status `deferred`. The results are empty if the
   /// context's meter has postponed the first item.
+  /// Without a `horizon`, the reads are the plain reads of a leader that
+  /// `allows_views`, and their results need its confirmation.
   std::string run(row_reader& stored, const batch& x, const host_context& host,
-                  read_horizon horizon);
+                  std::optional<read_horizon> horizon);
+  /// Without a horizon, and with eviction: as in `leader_notes`.
+  std::vector<uint64_t> used_keys;
   /// Of the last `run`.
   execution_times take_times() {
     return std::move(times_);

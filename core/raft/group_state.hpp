@@ -63,6 +63,10 @@ enum class planted_bug : uint8_t {
   skip_pending_tombstone,
   skip_pending_range,
   skip_pending_expiry,
+  publish_view_late,
+  keep_view_after_write_out,
+  publish_view_with_locks,
+  release_view_read_early,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
   // The test's follower reads a new partition before it has finished the old

@@ -110,6 +110,12 @@ port_broker::port_broker(caf::io::broker& self, event_loop& loop,
     connections_(self, config, *worker_.node, memory_, fan_out_),
     board_(gate_of(*worker_.node), host.traces()) {
   host.calls().to_leaders.share();
+  const auto& node = *worker_.node;
+  auto date_ms = [&node] {
+    return node.expired_us() / 1000;
+  };
+  host.calls().on_views.attach({node.cluster.partition_hosts.views,
+                                node.worker.count(), date_ms, uptime_us});
   factory_.emplace(socket_loop(loop_), connection_settings());
 }
 
@@ -308,10 +314,11 @@ void port_broker::send_requests() {
   calls.sources.resume(memory_, now_ms());
   // The failure of a request can start further calls.
   do {
+    calls.on_views.flush();
     shared.flush();
     board_.submit({limit - limit / 4, memory_.request_window()},
                   worker_.node->wall_us());
-  } while (shared.has_unsent());
+  } while (shared.has_unsent() || calls.on_views.has_unsent());
   board_.gate().send(caf::actor{&self_});
   if (board_.has_retries() && !std::exchange(is_retry_scheduled_, true))
     self_.delayed_send(&self_, resend_period, resend_atom::value);

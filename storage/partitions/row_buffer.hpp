@@ -32,6 +32,10 @@ public:
   /// The same rows, the greatest key first.
   status scan_backwards(session& table, std::string_view from,
                         std::string_view to, const visitor& visit) const;
+  /// Whether no later row can have shown through so far.
+  bool is_exact() const {
+    return cache_->era() == era_;
+  }
 
 private:
   friend class row_buffer;

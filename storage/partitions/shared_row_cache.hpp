@@ -31,6 +31,9 @@ public:
   uint64_t begin_era() {
     return ++era_;
   }
+  uint64_t era() const {
+    return era_;
+  }
   /// Call after the row has been committed to the table.
   void refresh(const packed_row& row);
   /// The host has stopped. Its helpers can add no more rows.

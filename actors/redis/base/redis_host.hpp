@@ -7,7 +7,6 @@
 #include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/actors/redis/base/port_workers.hpp"
 #include "covey/actors/redis/base/shared_port_state.hpp"
-#include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/values/reply.hpp"
 
@@ -99,9 +98,6 @@ public:
   virtual std::map<std::string, std::string> settings() const {
     return {};
   }
-
-  /// All work for clients runs through it.
-  virtual core::time_slicer& slicer() = 0;
 
 protected:
   /// Must be called first.

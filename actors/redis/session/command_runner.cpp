@@ -54,6 +54,7 @@ void command_runner::call_procedure(redis_call& call,
   });
   x.may_be_stale
     = call.connection != nullptr && may_be_stale(*call.connection, spec);
+  x.needs_executor = needs_executor(call.client, spec);
   if (x.keys.is_scattered()
       && spans_slots(spec, call.arguments, keyspace.group_keys()))
     return x.may_be_stale && call.arguments.size() - 1 <= max_separate_reads
@@ -94,6 +95,7 @@ void command_runner::run_single_key_call(connection_state& connection,
   x.key = x.arguments[static_cast<size_t>(spec.keys.first)];
   x.may_be_stale
     = connection.client.accepts_stale_reads && may_be_stale(connection, spec);
+  x.needs_executor = needs_executor(connection.client, spec);
   connection.keyspace.call(x);
 }
 

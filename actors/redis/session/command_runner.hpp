@@ -35,6 +35,11 @@ public:
                     const core::command_spec& spec) const;
 
 private:
+  /// As in `pending_call`.
+  bool needs_executor(const redis_client& client,
+                      const core::command_spec& spec) const {
+    return spec.has(flag::script) || roles_.tracking_of(client.id) != nullptr;
+  }
   void call_procedure(redis_call& call, const keyspace_client& keyspace,
                       call_access access);
 

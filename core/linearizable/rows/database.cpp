@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/rows/database.hpp"
 
+#include "covey/core/base/hash.hpp"
 #include "covey/core/linearizable/rows/data_size.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
@@ -265,6 +266,8 @@ std::optional<key_head> database::find(std::string_view key,
     // The time must not be later than the totals that remain if this fails.
     if (row && context_.obeys_locks && !notes_.is_background)
       notes_.uses->note(key, {first_counter_, 0, 0, totals_.keys});
+  } else if (notes_.used_keys != nullptr && row && !notes_.is_background) {
+    notes_.used_keys->push_back(hash64(key));
   }
   auto head = row ? decode_head(*row, value) : std::nullopt;
   if (row && !head) {

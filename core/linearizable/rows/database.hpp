@@ -215,6 +215,8 @@ struct leader_notes {
   /// Both are null unless the keyspace evicts keys.
   data_size* size = nullptr;
   use_table* uses = nullptr;
+  /// Beside the leader, this gets the `hash64` of each key for its `uses`.
+  std::vector<uint64_t>* used_keys = nullptr;
   /// These belong to the current operation.
   std::vector<contested_take> takes;
   change_list changes;

@@ -50,7 +50,10 @@ use_table::cell* use_table::find(uint64_t hash) const {
 }
 
 void use_table::note(std::string_view key, const partition_totals& now) {
-  auto hash = hash64(key);
+  note_hash(hash64(key), now);
+}
+
+void use_table::note_hash(uint64_t hash, const partition_totals& now) {
   auto* x = find(hash);
   auto uses = x != nullptr ? recent_uses(*x, now) : 0;
   auto rank_of = [&](const cell& y) {

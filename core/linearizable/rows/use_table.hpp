@@ -20,6 +20,8 @@ public:
     return sets_ * ways;
   }
   void note(std::string_view key, const partition_totals& now);
+  /// The same for the `hash64` of a key.
+  void note_hash(uint64_t hash, const partition_totals& now);
   /// The key with the highest result should be evicted first.
   uint64_t idleness(std::string_view key, const key_head& head,
                     const partition_totals& now) const;

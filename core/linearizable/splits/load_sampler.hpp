@@ -33,6 +33,11 @@ public:
   /// Ends a batch item, whose commands share its time equally. Returns their
   /// number.
   uint64_t note_item(uint64_t elapsed_us);
+  /// Counts commands that another worker has run, and that took no time here.
+  void note_elsewhere(std::string& head, uint64_t commands) {
+    item_commands_ = commands;
+    item_head_.swap(head);
+  }
   /// Ends an item that does not count.
   void skip_item() {
     item_commands_ = 0;

@@ -46,6 +46,11 @@ public:
   void note_command() {
     load_.note_command(rows_.notes().key_buffer);
   }
+  /// As in `load_sampler`.
+  void note_elsewhere(std::string& head, uint64_t commands) {
+    load_.note_elsewhere(head, commands);
+    merge_source_.note_load(load_.note_item(0), 0);
+  }
   /// Called after one or more items of a batch: after each one while splits are
   /// automatic.
   void note_item(uint64_t elapsed_us);

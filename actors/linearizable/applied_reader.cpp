@@ -1,11 +1,11 @@
-#include "covey/actors/linearizable/stale_reader.hpp"
+#include "covey/actors/linearizable/applied_reader.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
 
 namespace covey {
 
-void stale_reader::work::run(storage::session& session, leader_work::task x,
-                             core::read_horizon horizon) {
+void applied_reader::work::run(storage::session& session, leader_work::task x,
+                               std::optional<core::read_horizon> horizon) {
   rows.open(session, std::move(x.rows), x.may_miss);
   rows.allow_misses(true);
   x.context.meter = &meter;
@@ -22,17 +22,17 @@ void stale_reader::work::run(storage::session& session, leader_work::task x,
   rows.close();
 }
 
-stale_reader::stale_reader(const partition_leader::services& host,
-                           core::partition_id id, uint32_t space,
-                           core::stale_load& load)
+applied_reader::applied_reader(const partition_leader::services& host,
+                               core::partition_id id, uint32_t space,
+                               core::stale_load& load)
   : host_(host), id_(id), space_(space), load_(load),
     work_(std::make_shared<work>(host.execution, space)) {}
 
-stale_reader::~stale_reader() {
+applied_reader::~applied_reader() {
   work_->meter.cancel();
 }
 
-bool stale_reader::has_work(const turn_budget& budget) const {
+bool applied_reader::has_work(const turn_budget& budget) const {
   if (work_->is_lent || !work_->batches.empty())
     return !work_->is_lent;
   auto needs_helper
@@ -42,13 +42,16 @@ bool stale_reader::has_work(const turn_budget& budget) const {
          && !(needs_helper && host_.store.rows().awaits_write_out());
 }
 
-void stale_reader::collect(turn_budget& budget) {
+void applied_reader::collect(turn_budget& budget) {
   auto& batches = work_->batches;
   auto is_spoiled = storage::is_damage(work_->rows.failure());
   if (!is_spoiled)
     host_.store.check(work_->rows.failure());
   load_.note_reads(work_->executor.load());
-  needs_long_run_ = work_->meter.has_met_long_operation()
+  auto& keys = work_->executor.used_keys;
+  used_keys.insert(used_keys.end(), keys.begin(), keys.end());
+  keys.clear();
+  needs_long_run_ = work_->is_stale && work_->meter.has_met_long_operation()
                     && work_->results.size() < batches.size();
   auto next = batches.begin();
   for (auto& executed : work_->results) {
@@ -57,7 +60,7 @@ void stale_reader::collect(turn_budget& budget) {
     executed.move_to(*next, responses_.back().second);
     const auto& results = responses_.back().second.results;
     core::byte_reader in{results.view()};
-    while (in.ok() && in.remaining() > 0)
+    while (work_->is_stale && in.ok() && in.remaining() > 0)
       ++(core::read_result(in, results).status
              == core::operation_status::deferred
            ? budget.activity.refused_stale_reads
@@ -74,15 +77,16 @@ void stale_reader::collect(turn_budget& budget) {
     work_ = std::make_shared<work>(host_.execution, space_);
 }
 
-void stale_reader::execute(core::host_context context,
-                           core::read_horizon horizon, turn_budget& budget) {
-  if (!work_->is_lent && !work_->batches.empty())
-    collect(budget);
+void applied_reader::execute(core::host_context context,
+                             std::optional<core::read_horizon> horizon,
+                             turn_budget& budget) {
+  collect_returned(budget);
   if (!has_work(budget))
     return;
   take_runnable(queue_, work_->batches, budget, false);
   if (work_->batches.empty())
     return;
+  work_->is_stale = horizon.has_value();
   auto& rows = host_.store.rows();
   leader_work::task x{rows.view(), std::move(context), budget.end_us, {}};
   auto is_long = needs_long_run_;
@@ -110,9 +114,9 @@ void stale_reader::execute(core::host_context context,
                  });
 }
 
-void stale_reader::refuse(turn_budget& budget, bool is_void) {
-  if (!is_void && !work_->is_lent && !work_->batches.empty())
-    collect(budget);
+void applied_reader::refuse(turn_budget& budget, bool is_void) {
+  if (!is_void)
+    collect_returned(budget);
   auto refuse_all = [&](const std::vector<received_batch>& batches) {
     for (const auto& x : batches) {
       budget.activity.refused_stale_reads += x.batch.items.size();
@@ -125,7 +129,12 @@ void stale_reader::refuse(turn_budget& budget, bool is_void) {
   needs_long_run_ = false;
 }
 
-void stale_reader::release(std::vector<addressed_response>& out) {
+void applied_reader::give_back(std::vector<received_batch>& out) {
+  for (auto& x : std::exchange(queue_, {}))
+    queue_batch(out, std::move(x));
+}
+
+void applied_reader::release(std::vector<addressed_response>& out) {
   for (auto& x : responses_)
     add_to_batch(out, std::move(x));
   responses_.clear();
