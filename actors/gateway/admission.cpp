@@ -139,6 +139,17 @@ bool adds_data(const client_op& op, const core::procedure_table& procedures) {
   });
 }
 
+/// Such a write replaces or deletes all functions, as FUNCTION FLUSH does.
+bool names_private_key(const client_op& op) {
+  const auto* transact = op.find<client_transact>();
+  if (transact == nullptr)
+    return op.key.view() == core::private_key;
+  const auto& steps = transact->body.steps;
+  return std::any_of(steps.begin(), steps.end(), [](const core::key_step& x) {
+    return x.key == core::private_key;
+  });
+}
+
 /// An application that uses up its rate must not stop its backups or the
 /// readers of its change feed.
 bool is_exempt_from_rate(const client_op& op) {
@@ -234,9 +245,12 @@ errc admission::authorize(const client_op& op, const std::string& keyspace,
                   : op.is<client_write>()
                       && (transact == nullptr || transact->body.writes());
   auto by = callers.find(sender);
-  text = refusal(
-    *by, writes ? core::keyspace_right::write : core::keyspace_right::read,
-    keyspace);
+  using right = core::keyspace_right;
+  text = refusal(*by,
+                 !writes                 ? right::read
+                 : names_private_key(op) ? right::admin
+                                         : right::write,
+                 keyspace);
   if (text.empty())
     return errc::none;
   record_audit(*node_, {audit_entry::kind::refusal, "native", by->who.name(),

@@ -44,6 +44,8 @@ struct call_source {
   std::shared_ptr<const std::string> text;
   /// No leader has probably got it yet.
   bool is_new = false;
+  /// May be null. Its owner learns from it when the call has ended.
+  std::shared_ptr<const void> use{};
 };
 
 /// The caller owns it, and keeps it in place until `finish` or

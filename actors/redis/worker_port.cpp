@@ -106,6 +106,7 @@ bool worker_port::resume() {
 void worker_port::tick() {
   waiters.tick();
   surveys.tick();
+  functions.tick();
   counts.all.tick();
   counts.own.tick();
   moved_slots.tick();

@@ -7,6 +7,7 @@
 #include "covey/client/common/report.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/rdb/encoding.hpp"
 #include "covey/core/redis/rdb/parts.hpp"
@@ -68,8 +69,9 @@ public:
         records += core::rdb::library_record(library.source);
       return records;
     }
+    auto key = core::public_name(row.key).value_or(row.key);
     if (row.part == 0)
-      return core::rdb::key_record(row.key, *state.value, state.expires_at_ms);
+      return core::rdb::key_record(key, *state.value, state.expires_at_ms);
     if (row.begins_key())
       joined_ = {};
     auto kind = core::kind_of(*state.value);
@@ -79,7 +81,7 @@ public:
     if (items->empty())
       return joined_.items() == 0
                ? std::string{}
-               : core::rdb::key_record(row.key, joined_.take_packed_value(),
+               : core::rdb::key_record(key, joined_.take_packed_value(),
                                        state.expires_at_ms);
     core::rdb::value_part part{kind, {}, std::move(*items)};
     joined_.add(part);

@@ -201,6 +201,7 @@ void operation_runner::call(database& db, command_list& x, size_t index,
 }
 
 std::string operation_runner::run_atomic(database& db, command_list& x) const {
+  db.hides_private_key = true;
   std::string replies;
   size_t count = 0;
   auto count_reply = [&] {
@@ -230,6 +231,7 @@ std::string operation_runner::run_atomic(database& db, command_list& x) const {
 }
 
 void operation_runner::call_in_pipeline(database& db, std::string& replies) {
+  db.hides_private_key = true;
   if (line_.front() != block_call)
     options_.procedures->call_on_rows(db, line_, replies);
   else if (line_.size() == 2 && decode_into(commands_, line_[1])

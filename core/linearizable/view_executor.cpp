@@ -52,7 +52,9 @@ void view_executor::begin(const row_snapshot& rows, uint64_t date_ms,
   commands_ = 0;
   reply_bytes_ = 0;
   meter_.begin_operation();
-  db_.emplace(static_cast<row_reader&>(*this), totals, context, notes_);
+  db_.emplace(static_cast<row_reader&>(*this), totals, context, notes_)
+    .hides_private_key
+    = true;
 }
 
 std::optional<std::string_view> view_executor::get(std::string_view key) {

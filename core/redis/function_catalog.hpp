@@ -13,8 +13,8 @@
 
 namespace covey::core {
 
-/// Redis commands on a whole database leave this key out. As an ordinary key,
-/// it is replicated, moved and backed up with the data.
+/// No command can reach this key. Like any other, it is replicated, moved and
+/// backed up with the data.
 inline constexpr std::string_view function_catalog_key = "__covey__:functions";
 
 /// DO NOT REORDER: the bit of each is stored.
@@ -23,6 +23,8 @@ inline constexpr std::array<std::string_view, 5> function_flag_names{
   "allow-cross-slot-keys"};
 inline constexpr uint8_t function_no_writes = 1;
 inline constexpr uint8_t function_allows_oom = 2;
+/// Only in a call: the function is from the catalog of the call's keyspace.
+inline constexpr uint8_t function_is_local = 128;
 
 struct library_function {
   std::string name;

@@ -65,7 +65,7 @@ reply client_setinfo(redis_call& call, const client_directory& clients) {
   return reply::ok();
 }
 
-reply client_reply(redis_call& call) {
+reply client_reply(redis_call& call, const client_directory& clients) {
   auto mode = lower(call.arguments[2]);
   if (mode != "on" && mode != "off" && mode != "skip")
     return reply::error(core::syntax_error);
@@ -76,7 +76,10 @@ reply client_reply(redis_call& call) {
     call.client.skips_next_reply = !call.client.wants_no_replies;
   else
     call.client.wants_no_replies = mode == "off";
-  return mode == "on" ? reply::ok() : no_reply();
+  // This reply is sent even after CLIENT REPLY SKIP.
+  if (mode == "on" && !call.connection->has_left)
+    clients.at(call.client.id).send_ahead(reply::ok());
+  return no_reply();
 }
 
 reply ignore_client_option(redis_call& call) {

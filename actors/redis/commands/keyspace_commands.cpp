@@ -2,13 +2,13 @@
 
 #include "covey/actors/redis/commands/keyspace_commands.hpp"
 
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/ports/cache_owners.hpp"
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/scan_options.hpp"
@@ -62,6 +62,7 @@ struct walk {
   /// All keys are in slot 0, so SCAN returns all that match at once.
   bool is_ordered = false;
   bool is_cache = false;
+  bool has_functions = has_leaders(host, keyspace.scope().keyspace);
   /// A slot, or a packed `core::cache_cursor`. It is 0 again at the end.
   uint64_t cursor = 0;
   /// It may stop within a slot.
@@ -95,16 +96,18 @@ struct walk {
   }
 
   /// Returns whether the key matches.
-  bool add(const std::string& key, core::value_kind type,
+  bool add(std::string_view stored, core::value_kind type,
            core::bounded_glob& glob) {
-    if (!glob.matches(pattern, key) || key == core::function_catalog_key
+    auto name = has_functions ? core::public_name(stored) : stored;
+    auto key = name.value_or(stored);
+    if (!name || !glob.matches(pattern, key)
         || (slots && !slots->test(slot_of(key)))
         || (cluster_slot && cluster_slot != core::slot_of(key, true))
         || (!kind.empty() && kind != to_string(type)))
       return false;
     ++count;
     if (!counts_only) {
-      keys.push_back(reply::bulk(key));
+      keys.push_back(reply::bulk(std::string{key}));
       key_bytes += key.size();
     }
     return true;

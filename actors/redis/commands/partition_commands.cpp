@@ -1,10 +1,12 @@
 
+
 #include "covey/actors/redis/commands/partition_commands.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/actors/redis/base/script_form.hpp"
 #include "covey/actors/redis/commands/pubsub_commands.hpp"
+#include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/actors/redis/session/spanning_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -26,10 +28,10 @@ reply discarded(const std::string& why) {
   return reply::error("EXECABORT Transaction discarded: " + why);
 }
 
-bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
+bool goes_to_leader(const redis_request& x, bool is_one_partition) {
   return runs_at_leader(*x.spec, x.arguments) || x.spec->has(flag::publishes)
          || (x.spec->runs_on_rows() && x.spec->keys.first == 0
-             && !ks.has_slot_rules());
+             && is_one_partition);
 }
 
 /// StackExchange.Redis can send such a SELECT inside its transactions.
@@ -38,12 +40,25 @@ bool selects_again(const redis_request& x, size_t database) {
          && core::to_integer(x.arguments[1]) == static_cast<int64_t>(database);
 }
 
+/// The number of requests up to the last one that changes functions.
+size_t count_until_function_change(const std::vector<redis_request>& requests) {
+  for (auto i = requests.size(); i > 0; --i) {
+    const auto& [line, spec] = requests[i - 1];
+    if (!spec->has(flag::about_scripts) || !spec->has(flag::spans_workers))
+      continue;
+    const auto* rule = redis_commands().rules().find(*spec, line);
+    if (rule != nullptr && rule->need != core::command_need::read)
+      return i;
+  }
+  return 0;
+}
+
 /// Returns an error, or nil if the transaction can be atomic.
 reply check_transaction(const std::vector<redis_request>& requests,
                         size_t database, const core::keyspace& ks,
                         key_group& keys) {
   for (const auto& x : requests) {
-    if (goes_to_leader(x, ks)) {
+    if (goes_to_leader(x, !ks.has_slot_rules())) {
       key_group own{ks};
       for (auto key : x.keys()) {
         keys.add(key);
@@ -129,6 +144,12 @@ struct prepared_exec {
   explicit prepared_exec(const exec_services& services) : with(services) {}
 
   exec_services with;
+  /// Those from `prepared` on wait for a change of functions.
+  std::vector<redis_request> requests;
+  size_t prepared = 0;
+  /// Of the keyspace, as of EXEC.
+  bool is_one_partition = false;
+  key_group no_keys;
   atomic_calls body;
   std::shared_ptr<redis_client> client;
   /// Nil where the leader provides the reply.
@@ -232,6 +253,8 @@ void send_with_sources(redis_host& host, const exec_ptr& exec) {
   send_alone(host, *exec, std::move(exec->body), finisher_of_exec(exec));
 }
 
+void prepare_rest(redis_host& host, const exec_ptr& exec);
+
 /// Runs them in time slices, because they can be slow, and then sends the
 /// block.
 void run_deferred(redis_host& host, const exec_ptr& exec) {
@@ -256,6 +279,10 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
     if (--exec->awaited > 0)
       return;
   }
+  if (exec->prepared < exec->requests.size() && can_keep(host, *exec)) {
+    prepare_rest(host, exec);
+    return run_deferred(host, exec);
+  }
   const auto& sources = exec->sources;
   if (!exec->deferred.empty() || !can_keep(host, *exec))
     exec->done(too_large_error(*exec));
@@ -269,20 +296,19 @@ void run_deferred(redis_host& host, const exec_ptr& exec) {
 }
 
 /// Adds the command at `position`, which `goes_to_leader`, to the body.
-void add_for_leader(const redis_call& call, size_t position,
-                    redis_request& request, sent_scripts& scripts,
-                    prepared_exec& exec) {
+void add_for_leader(redis_host& host, size_t position, redis_request& request,
+                    sent_scripts& scripts, prepared_exec& exec) {
   auto& [arguments, spec] = request;
   auto& body = exec.body;
   if (spec->has(flag::publishes))
     exec.publishers.push_back(
       {position, arguments[1],
-       remote_receivers(call.host, call.client, *spec, arguments[1])});
+       remote_receivers(host, *exec.client, *spec, arguments[1])});
   auto reference = scripts.share(*spec, arguments, body.calls);
   auto sources = exec.sources.size();
   if (reference == 0)
     exec.replies[position] = exec.with.scripts.prepare_for_leader(
-      call.client, *spec, arguments, exec.sources);
+      *exec.client, *spec, arguments, exec.sources);
   if (exec.replies[position].is_error())
     return scripts.forget_last();
   if (spec->has(flag::script))
@@ -294,6 +320,39 @@ void add_for_leader(const redis_call& call, size_t position,
   if (body.keys.is_scattered())
     body.call_keys.push_back(first_key_of(request));
   body.calls.push_back(std::move(arguments));
+}
+
+/// Stops early if the block becomes too large.
+void prepare_rest(redis_host& host, const exec_ptr& exec) {
+  auto& requests = exec->requests;
+  auto& body = exec->body;
+  sent_scripts scripts;
+  for (auto i = std::exchange(exec->prepared, requests.size());
+       i < requests.size() && can_keep(host, *exec); ++i) {
+    auto& [arguments, spec] = requests[i];
+    if (spec->has(flag::spans_workers)) {
+      exec->deferred.emplace_back(i, std::move(requests[i]));
+      continue;
+    }
+    // These commands touch no data, and reply at once.
+    if (!goes_to_leader(requests[i], exec->is_one_partition)) {
+      exec->with.runner.run(*spec, {host, *exec->client, std::move(arguments),
+                                    [&host, &exec, i](reply x) {
+                                      keep_reply(host, *exec, i, std::move(x));
+                                    }});
+      continue;
+    }
+    body.writes = body.writes || spec->writes;
+    if (spans_slots(*spec, arguments, exec->no_keys)) {
+      exec->sent.push_back(
+        {i, spec, add_call_per_key(*spec, std::move(arguments), body)});
+      body.references.resize(body.calls.size());
+      continue;
+    }
+    add_for_leader(host, i, requests[i], scripts, *exec);
+  }
+  requests = std::vector<redis_request>{};
+  std::reverse(exec->deferred.begin(), exec->deferred.end());
 }
 
 } // namespace
@@ -311,45 +370,32 @@ void exec_at_leader(redis_call& call, const exec_services& with,
     call.done(std::move(error));
     return;
   }
+  // Such a change is no part of the block, and precedes it.
+  auto changes = count_until_function_change(requests);
+  for (size_t i = 0; i < changes; ++i)
+    if (watched.size() > 0 || goes_to_leader(requests[i], !ks.has_slot_rules()))
+      return call.done(
+        discarded("a change of functions cannot follow WATCH or a command on "
+                  "keys; send it first, or separately"));
   auto exec = std::make_shared<prepared_exec>(with);
+  exec->is_one_partition = !ks.has_slot_rules();
+  exec->no_keys = key_group{ks};
   exec->replies.resize(requests.size());
   exec->sent.reserve(requests.size());
   auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
   body.calls.reserve(requests.size());
   body.references.reserve(requests.size());
-  sent_scripts scripts;
-  for (size_t i = 0; i < requests.size(); ++i) {
-    if (!can_keep(call.host, *exec))
-      return call.done(too_large_error(*exec));
-    auto& [arguments, spec] = requests[i];
-    if (spec->has(flag::spans_workers)) {
-      exec->deferred.emplace_back(i, std::move(requests[i]));
-      continue;
-    }
-    // These commands touch no data, and reply at once.
-    if (!goes_to_leader(requests[i], ks)) {
-      with.runner.run(*spec, {call.host, call.client, std::move(arguments),
-                              [&host = call.host, &exec, i](reply x) {
-                                keep_reply(host, *exec, i, std::move(x));
-                              }});
-      continue;
-    }
-    body.writes = body.writes || spec->writes;
-    if (spans_slots(*spec, arguments, key_group{ks})) {
-      exec->sent.push_back(
-        {i, spec, add_call_per_key(*spec, std::move(arguments), body)});
-      body.references.resize(body.calls.size());
-      continue;
-    }
-    add_for_leader(call, i, requests[i], scripts, *exec);
-  }
-  if (!can_keep(call.host, *exec))
-    return call.done(too_large_error(*exec));
   exec->done = std::move(call.done);
   exec->client = call.connection->shared_client();
-  std::reverse(exec->deferred.begin(), exec->deferred.end());
+  exec->requests = std::move(requests);
+  exec->prepared = changes;
+  for (auto i = changes; i > 0; --i)
+    exec->deferred.emplace_back(i - 1, std::move(exec->requests[i - 1]));
   if (!call.joins_pipeline)
     return run_deferred(call.host, exec);
+  prepare_rest(call.host, exec);
+  if (!can_keep(call.host, *exec))
+    return exec->done(too_large_error(*exec));
   call.connection->keyspace.call_block(
     std::move(body),
     exec->publishers.empty() ? call_messages::none : call_messages::some,

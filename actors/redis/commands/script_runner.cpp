@@ -1,6 +1,8 @@
 
+
 #include "covey/actors/redis/commands/script_runner.hpp"
 
+#include "covey/actors/redis/base/function_index.hpp"
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/actors/redis/base/redis_request.hpp"
 #include "covey/actors/redis/base/script_form.hpp"
@@ -8,6 +10,7 @@
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/linearizable/catalog_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/redis/script_header.hpp"
@@ -145,6 +148,100 @@ std::optional<std::string_view> source_in_request(core::database& db,
   return std::nullopt;
 }
 
+/// As in `script_request`.
+struct script_code {
+  core::script_header header;
+  std::string_view sha;
+  std::string_view source;
+};
+
+reply run_code(core::database& db, const core::command_spec& spec,
+               const std::vector<std::string>& arguments,
+               const script_code& code) {
+  reply_limits of_reply;
+  // As in Redis, a script without a header is exempt once it has written.
+  auto header = code.header;
+  db.notes().is_draining
+    = header.allows_oom
+      || (header.is_library
+          && (arguments.back()[0] & core::function_allows_oom) != 0);
+  auto run = [&db, &of_reply, has_header = header.size != 0,
+              may_flush
+              = script_form::of(spec).may == script_form::rights::may_flush](
+               const std::vector<std::string>& line, bool reads_only) {
+    if (!may_flush && core::lower(line.front()) == "flushdb")
+      return reply::error(
+        "NOPERM FLUSHDB needs the right admin on the keyspace");
+    auto result = call_on_rows(db, line, reads_only);
+    if (db.context().over_quota != nullptr && !has_header && !result.is_error()
+        && redis_commands().find(line.front())->writes)
+      db.notes().is_draining = true;
+    // The executor admits a reply that is as large as the writes.
+    if (const auto& limits = db.context().limits;
+        !db.changes().changes().empty())
+      of_reply = {limits.rows_written, limits.bytes_written};
+    return result;
+  };
+  auto* meter = db.context().meter;
+  if (meter != nullptr)
+    meter->begin_script();
+  auto outcome
+    = run_lua({redis_commands(),
+               arguments,
+               !spec.writes,
+               {max_row_script_bytes, max_unmetered_script_us, meter},
+               db.next_command_context().random,
+               run,
+               of_reply,
+               code.sha,
+               code.source});
+  db.notes().is_draining = false;
+  if (outcome.exceeded_limit && meter != nullptr)
+    core::obey(meter->check(), db);
+  if (outcome.exceeded_limit)
+    db.fail(core::operation_status::invalid,
+            outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));
+  return std::move(outcome.answer);
+}
+
+/// The partition's catalog. Null if the operation has failed.
+std::shared_ptr<const function_index> stored_functions(core::database& db) {
+  using index_ptr = std::shared_ptr<const function_index>;
+  auto& cached = db.notes().private_value;
+  if (const auto* known = std::any_cast<index_ptr>(&cached))
+    return *known;
+  auto head = core::function_store::find_catalog(db);
+  if (db.status() != core::operation_status::ok)
+    return nullptr;
+  index_ptr result = std::make_shared<function_index>(
+    head ? std::string_view{head->value} : "");
+  // A pending write would not drop it again.
+  if (!db.notes().hides_pending_writes)
+    cached = result;
+  return result;
+}
+
+/// The call may have waited since its port chose the library `sent`.
+reply run_current_function(core::database& db, const core::command_spec& spec,
+                           const std::vector<std::string>& arguments,
+                           const script_code& sent) {
+  auto functions = stored_functions(db);
+  const auto* found
+    = functions != nullptr
+        ? functions->find(std::string_view{arguments.back()}.substr(1))
+        : nullptr;
+  if (found == nullptr)
+    return reply::error(no_such_function);
+  const auto& library = *found->library;
+  if (library.sha == sent.sha)
+    return run_code(db, spec, arguments, sent);
+  auto line = arguments;
+  line.back() = function_argument(*found->function, true);
+  return run_code(
+    db, spec, line,
+    {core::read_script_header(*library.text), library.sha, *library.text});
+}
+
 } // namespace
 
 reply run_script(const core::command_spec& spec,
@@ -178,8 +275,7 @@ reply run_script_on_rows(core::database& db,
   std::optional<std::string_view> source = arguments[1];
   const core::script_header* known = nullptr;
   std::string_view sha;
-  auto form = script_form::of(spec);
-  if (form.is_named) {
+  if (script_form::of(spec).is_named) {
     sha = sha_in(*source);
     known = header_of_compiled_script(sha);
     source = known != nullptr ? "" : source_in_request(db, sha);
@@ -188,49 +284,15 @@ reply run_script_on_rows(core::database& db,
     db.fail(core::operation_status::lacks_source, no_such_script);
     return {};
   }
-  reply_limits of_reply;
-  // As in Redis, a script without a header is exempt once it has written.
-  auto header = known != nullptr ? *known : core::read_script_header(*source);
-  db.notes().is_draining
-    = header.allows_oom
-      || (header.is_library
-          && (arguments.back()[0] & core::function_allows_oom) != 0);
-  auto run = [&db, &of_reply, has_header = header.size != 0,
-              may_flush = form.may == script_form::rights::may_flush](
-               const std::vector<std::string>& line, bool reads_only) {
-    if (!may_flush && core::lower(line.front()) == "flushdb")
-      return reply::error(
-        "NOPERM FLUSHDB needs the right admin on the keyspace");
-    auto result = call_on_rows(db, line, reads_only);
-    if (db.context().over_quota != nullptr && !has_header && !result.is_error()
-        && redis_commands().find(line.front())->writes)
-      db.notes().is_draining = true;
-    // The executor admits a reply that is as large as the writes.
-    if (const auto& limits = db.context().limits;
-        !db.changes().changes().empty())
-      of_reply = {limits.rows_written, limits.bytes_written};
-    return result;
-  };
-  auto* meter = db.context().meter;
-  if (meter != nullptr)
-    meter->begin_script();
-  auto outcome
-    = run_lua({redis_commands(),
-               arguments,
-               !spec.writes,
-               {max_row_script_bytes, max_unmetered_script_us, meter},
-               db.next_command_context().random,
-               run,
-               of_reply,
-               sha,
-               *source});
-  db.notes().is_draining = false;
-  if (outcome.exceeded_limit && meter != nullptr)
-    core::obey(meter->check(), db);
-  if (outcome.exceeded_limit)
-    db.fail(core::operation_status::invalid,
-            outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));
-  return std::move(outcome.answer);
+  script_code code{known != nullptr ? *known
+                                    : core::read_script_header(*source),
+                   sha, *source};
+  auto is_local_function
+    = code.header.is_library && arguments.size() > 3
+      && (arguments.back()[0] & core::function_is_local) != 0;
+  return is_local_function && core::function_store::serves_catalog(db)
+           ? run_current_function(db, spec, arguments, code)
+           : run_code(db, spec, arguments, code);
 }
 
 } // namespace covey::redis

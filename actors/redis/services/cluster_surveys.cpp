@@ -92,21 +92,23 @@ void find_at_peers(redis_host& host, std::vector<std::string> line,
 }
 
 void tell_peers(redis_host& host, std::vector<std::string> line,
-                uint64_t wait_for_all_us, std::function<void()> done) {
+                uint64_t wait_for_all_us, result_to<bool> done) {
   host.workers().call<bool>(
     port_workers::first,
     [line = std::move(line), wait_for_all_us](cluster_surveys& first,
                                               const result_to<bool>& respond) {
+      auto has_items = std::make_shared<bool>(false);
       first.ask_peers(
-        line, {}, [](const core::reply&) {},
-        [respond] {
-          respond(true);
+        line, {},
+        [has_items](const core::reply& x) {
+          *has_items = *has_items || !x.items.empty();
+        },
+        [has_items, respond] {
+          respond(*has_items);
         },
         wait_for_all_us);
     },
-    [done = std::move(done)](bool) {
-      done();
-    });
+    std::move(done));
 }
 
 } // namespace covey::redis

@@ -65,8 +65,8 @@ private:
 void find_at_peers(redis_host& host, std::vector<std::string> line,
                    reply_to done);
 /// For any worker. Sends `line` as `cluster_surveys::ask_peers` does, and
-/// ignores the replies.
+/// tells `done` whether any reply was an array with items.
 void tell_peers(redis_host& host, std::vector<std::string> line,
-                uint64_t wait_for_all_us, std::function<void()> done);
+                uint64_t wait_for_all_us, result_to<bool> done);
 
 } // namespace covey::redis

@@ -1,11 +1,12 @@
 
+
 #include "covey/actors/redis/services/function_cache.hpp"
 
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/base/client_keyspace.hpp"
-#include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
-#include "covey/messages/network/digest.hpp"
+
+#include <algorithm>
 
 namespace covey::redis {
 
@@ -89,29 +90,31 @@ void function_cache::adopt(entry& x, const core::reply& result) {
   if (result.what != core::reply::kind::bulk)
     return;
   x.version = core::function_store::version_of(result.text);
-  // The next FUNCTION LOAD replaces a value that a client has overwritten.
-  x.catalog = core::decode_function_catalog(result.text)
-                .value_or(core::function_catalog{});
-  x.functions.clear();
-  x.scripts.clear();
-  for (const auto& [name, library] : x.catalog.libraries) {
-    auto text = std::make_shared<const std::string>(library.script());
-    auto& added = x.scripts.emplace_back(script{{network::sha1(*text), text}});
-    for (const auto& function : library.functions)
-      x.functions.emplace(core::lower(function.name),
-                          callable{&added, &function});
-  }
+  x.index = std::make_shared<function_index>(result.text);
 }
 
-const function_cache::callable* function_cache::find(uint32_t keyspace,
+const function_index::callable* function_cache::find(uint32_t keyspace,
                                                      std::string_view name) {
-  auto& all = entries_[keyspace].functions;
-  auto i = all.find(core::lower(name));
-  return i != all.end() ? &i->second : nullptr;
+  return entries_[keyspace].index->find(name);
+}
+
+bool function_cache::has_old_calls() {
+  old_calls_.erase(std::remove_if(old_calls_.begin(), old_calls_.end(),
+                                  [](const auto& x) {
+                                    return x.expired();
+                                  }),
+                   old_calls_.end());
+  return !old_calls_.empty();
+}
+
+void function_cache::tick() {
+  for (const auto& f : std::exchange(after_tick_, {}))
+    f();
 }
 
 void function_cache::end_leases() {
   ++generation_;
+  old_calls_.emplace_back(std::exchange(calls_, std::make_shared<char>()));
   for (auto& [keyspace, x] : entries_)
     x.lease_end_us = 0;
 }

@@ -3,11 +3,10 @@
 
 #pragma once
 
-#include "covey/actors/ports/pending_call.hpp"
+#include "covey/actors/redis/base/function_index.hpp"
 #include "covey/actors/redis/base/redis_client.hpp"
 #include "covey/actors/redis/base/redis_host.hpp"
 #include "covey/core/redis/command_catalog.hpp"
-#include "covey/core/redis/function_catalog.hpp"
 
 namespace covey::redis {
 
@@ -16,18 +15,9 @@ namespace covey::redis {
 /// out, so a current copy never lacks an acknowledged change.
 class function_cache {
 public:
-  /// A library in the form in which it travels to a leader.
-  struct script {
-    call_source source;
-    /// A call has named it to a leader.
-    bool was_named = false;
-  };
-  struct callable {
-    script* library = nullptr;
-    const core::library_function* function = nullptr;
-  };
   struct copy {
-    core::function_catalog catalog;
+    std::shared_ptr<const function_index> index
+      = std::make_shared<function_index>();
     /// As `function_store::version_of`.
     std::string version;
     /// Of the last read, or nil.
@@ -49,9 +39,22 @@ public:
     return entries_[keyspace];
   }
   /// Null if the copy lacks the function.
-  const callable* find(uint32_t keyspace, std::string_view name);
+  const function_index::callable* find(uint32_t keyspace,
+                                       std::string_view name);
 
+  /// Also makes the calls that have been resolved so far *old*.
   void end_leases();
+  /// A call holds the result until it ends, unless its leader will check that
+  /// it runs the current version.
+  std::shared_ptr<const void> begin_call() const {
+    return calls_;
+  }
+  bool has_old_calls();
+  /// Calls `f` at the next `tick`.
+  void after_tick(std::function<void()> f) {
+    after_tick_.push_back(std::move(f));
+  }
+  void tick();
   /// Counts the calls of `end_leases`.
   uint64_t generation() const {
     return generation_;
@@ -61,9 +64,6 @@ public:
 
 private:
   struct entry : copy {
-    std::deque<script> scripts;
-    /// By their names in lower case.
-    std::unordered_map<std::string, callable> functions;
     uint64_t lease_end_us = 0;
     uint64_t read_us = 0;
     bool is_reading = false;
@@ -78,6 +78,9 @@ private:
   const core::command_catalog& commands_;
   std::unordered_map<uint32_t, entry> entries_;
   uint64_t generation_ = 0;
+  std::shared_ptr<const void> calls_ = std::make_shared<char>();
+  std::vector<std::weak_ptr<const void>> old_calls_;
+  std::vector<std::function<void()>> after_tick_;
 };
 
 /// A change waits about this long if a member does not respond.

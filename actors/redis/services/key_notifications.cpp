@@ -130,7 +130,7 @@ void key_notifications::deliver(peer_id from, uint32_t keyspace,
   const auto& listens = host_.shared().has_subscribers;
   if (exchange.flags().is_active()
       && std::find(listens.begin(), listens.end(), true) != listens.end())
-    notify(keyspace, changes, from != host_.self());
+    notify(keyspace, changes, from);
   const auto& names = host_.databases();
   if (keyspace != 0
       && std::none_of(names.begin(), names.end(), [&](const auto& name) {
@@ -150,12 +150,15 @@ void key_notifications::deliver(peer_id from, uint32_t keyspace,
 
 void key_notifications::notify(uint32_t keyspace,
                                const std::vector<core::key_change>& changes,
-                               bool is_foreign) {
+                               peer_id from) {
+  auto is_foreign = from != host_.self();
   std::vector<core::published_message> messages;
   for (size_t i = 0; i < host_.databases().size(); ++i)
     if (host_.keyspace_id_of(i) == keyspace)
       for (const auto& x : changes)
-        if (x.key != core::function_catalog_key)
+        // A leader of release 0.6 reports the changes of the catalog.
+        if (x.key != core::function_catalog_key || streams_.has_log(from)
+            || !is_foreign)
           exchange.flags().add_messages(x, i, messages);
   in_transit_ += messages.size();
   for (auto& x : messages)

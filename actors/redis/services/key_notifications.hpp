@@ -50,9 +50,8 @@ private:
   void wait_until_settled(std::function<void()> done);
   void settle();
   void deliver(peer_id from, uint32_t keyspace, std::string_view encoded);
-  /// `is_foreign`: the leader is on another node.
   void notify(uint32_t keyspace, const std::vector<core::key_change>& changes,
-              bool is_foreign);
+              peer_id from);
   void invalidate(uint32_t keyspace, std::vector<core::key_change> changes);
   bool has_silent_member() const;
 

@@ -1,13 +1,15 @@
 
+
 #include "covey/actors/redis/services/script_calls.hpp"
 
-#include "covey/actors/redis/base/redis_request.hpp"
+#include "covey/actors/redis/base/client_keyspace.hpp"
 #include "covey/actors/redis/base/script_form.hpp"
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace covey::redis {
@@ -100,16 +102,19 @@ reply script_calls::resolve_function(const core::command_spec& spec,
                                      std::vector<std::string>& arguments,
                                      const redis_client& client,
                                      call_source& named) {
-  const function_cache::callable* found = nullptr;
+  const function_index::callable* found = nullptr;
+  auto scope = scope_of(host_, client);
+  auto is_local = false;
   for (auto keyspace : function_keyspaces(host_, client)) {
     if (const auto& error = functions_.copy_of(keyspace).error;
         error.is_error())
       return error;
+    is_local = keyspace == scope.keyspace;
     if ((found = functions_.find(keyspace, arguments[1])) != nullptr)
       break;
   }
   if (found == nullptr)
-    return reply::error("ERR Function not found");
+    return reply::error(no_such_function);
   if (const auto* error = key_count_error(arguments))
     return reply::error(core::to_integer(arguments[2])
                           ? error
@@ -118,11 +123,13 @@ reply script_calls::resolve_function(const core::command_spec& spec,
   if (!spec.writes && (function.flags & core::function_no_writes) == 0)
     return reply::error(
       "ERR Can not execute a script with write flag using *_ro command.");
-  auto& [source, was_named] = *found->library;
-  named = {source.name, source.text, !std::exchange(was_named, true)};
-  arguments[1] = source.name;
+  auto& [sha, text, was_named] = *found->library;
+  named = {sha, text, !std::exchange(was_named, true)};
+  if (!is_local || !keyspace_client{host_, scope}.is_one_partition())
+    named.use = functions_.begin_call();
+  arguments[1] = sha;
   core::attach_rights(arguments[1], *client.rights, client.database);
-  arguments.push_back(static_cast<char>(function.flags) + function.name);
+  arguments.push_back(function_argument(function, is_local));
   if (auto* trace = host_.traces().current();
       trace != nullptr && trace->script.empty())
     trace->script = function.name;
@@ -150,7 +157,13 @@ reply script_calls::prepare_for_leader(const redis_client& client,
       ? rights::may_flush
       : rights::writes,
     named.text != nullptr};
-  if (form.is_named)
+  // The functions of a library share its source.
+  if (form.is_named
+      && !(spec.has(flag::function)
+           && std::any_of(sources.begin(), sources.end(),
+                          [&](const call_source& x) {
+                            return x.name == named.name;
+                          })))
     sources.push_back(std::move(named));
   arguments.front() = form.procedure_name();
   return {};

@@ -29,7 +29,7 @@ bool is_pipelined_block(const client_roles& roles,
   if (!connection.multi.is_open()
       || connection.multi.bytes() > max_pipelined_block_bytes)
     return false;
-  uint32_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
+  uint64_t needs_to_run_alone = flag::exclusive | flag::spans_workers;
   // A subscriber gets the earlier replies before a message of its own block.
   if (roles.is_subscriber(connection.client.id))
     needs_to_run_alone |= flag::publishes | flag::script;

@@ -57,7 +57,11 @@ bool script_lookup::look_up(const connection_state& connection,
   if (pause_.is_on())
     return false;
   const auto& client = connection.client;
-  if (std::exchange(has_looked_, false) || !client.rights->may().is_known())
+  // A catalog that was read before a change must be read again.
+  if ((std::exchange(has_looked_, false)
+       && (read_.catalogs.empty()
+           || read_.generation == functions_.generation()))
+      || !client.rights->may().is_known())
     return true;
   wanted_items wanted;
   if (request.spec->has(flag::runs_queue))

@@ -19,6 +19,11 @@ size_t memory_of_rows(const row_count& x) {
   return x.bytes + x.rows * row_overhead_bytes;
 }
 
+std::string_view stored_name(const database& db, std::string_view key) {
+  return key == private_key && db.hides_private_key ? private_key_substitute
+                                                    : key;
+}
+
 // Building these texts inline would slow down the checks that pass.
 
 [[gnu::noinline]] void fail_read_limit(database& db) {
@@ -204,11 +209,15 @@ void database::publish(published_message x) {
 
 void database::note_change(std::string_view key, key_change::action what,
                            value_kind kind) {
-  if (context_.records_changes)
-    notes_.changes.add({what, kind, std::string{key}});
   if (context_.feed.is_on() && kind != value_kind::string)
     notes_.commands[std::string{key}]
       = is_expiring_ ? "hexpired" : notes_.command;
+  auto name = public_name(key);
+  if (!name)
+    return notes_.private_value.reset();
+  key = *name;
+  if (context_.records_changes)
+    notes_.changes.add({what, kind, std::string{key}});
   auto& wakes = events_.wakes;
   if (notes_.awaited.contains(key)
       && (wakes.empty() || wakes.back().key != key))
@@ -257,6 +266,7 @@ std::optional<key_head> database::find(std::string_view key) {
 
 std::optional<key_head> database::find(std::string_view key,
                                        std::string_view& value) {
+  key = stored_name(*this, key);
   auto row = get_row(head_key(key));
   if (notes_.size != nullptr && context_.eviction.is_on()
       && status_ == operation_status::ok) {
@@ -327,6 +337,7 @@ void database::store(std::string_view key, key_head head,
 void database::store(std::string_view key, key_head& head,
                      std::string_view value,
                      const std::optional<key_head>& old) {
+  key = stored_name(*this, key);
   if (key.empty())
     fail(operation_status::invalid,
          "an empty key cannot be written: use a key of at least one byte");
@@ -358,6 +369,7 @@ void database::store(std::string_view key, key_head& head,
 
 void database::remove(std::string_view key, const key_head& old,
                       bool keeps_elements) {
+  key = stored_name(*this, key);
   auto what = is_expiring_       ? key_change::action::last_field_expired
               : has_expired(old) ? key_change::action::expired
                                  : key_change::action::removed;
@@ -367,7 +379,8 @@ void database::remove(std::string_view key, const key_head& old,
   unlink(key, old, next);
   --totals_.keys;
   note_change(key, what, old.kind);
-  notes_.watches.deleted(key, next_version().counter);
+  notes_.watches.deleted(public_name(key).value_or(key),
+                         next_version().counter);
   put_row(head_key(key), {});
   is_expiring_ = false;
 }

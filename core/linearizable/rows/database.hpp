@@ -245,6 +245,8 @@ struct leader_notes {
   /// What the procedures of the keyspace's protocol keep about the partition's
   /// keys. It is dropped before a merge adds keys.
   std::any protocol;
+  /// What a protocol has decoded from the `private_key`. A change drops it.
+  std::any private_value;
 };
 
 struct row_count {
@@ -347,6 +349,9 @@ public:
   row_layer& changes() {
     return layer_;
   }
+
+  /// While this is set, the `private_key` stands for its substitute.
+  bool hides_private_key = false;
 
 private:
   /// Empty, with a failure, if the key is of another partition.

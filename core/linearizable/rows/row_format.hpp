@@ -15,6 +15,19 @@ namespace covey::core {
 /// A protocol keeps its own data in keys with this prefix. They are not
 /// evicted.
 inline constexpr std::string_view reserved_key_prefix = "__covey__:";
+/// No command of a port can reach this key, which stores a keyspace's
+/// functions.
+inline constexpr std::string_view private_key = "__covey__:functions";
+/// The key that such a command gets instead. It has the same slot.
+inline constexpr std::string_view private_key_substitute
+  = "__covey__:functions:client-40471";
+
+/// The name under which commands know a stored key; none for the private one.
+inline std::optional<std::string_view> public_name(std::string_view stored) {
+  if (stored == private_key)
+    return std::nullopt;
+  return stored == private_key_substitute ? private_key : stored;
+}
 
 /// The row of a key.
 struct key_head {

@@ -63,6 +63,7 @@ operation_result partition_splits::run_import(const import_request& x,
       operation_status::storage_failed, {}, std::string{damaged_rows_text}};
   if (context.split.is_merge) {
     rows_.notes().protocol.reset();
+    rows_.notes().private_value.reset();
     auto result = merge_target_.run_import(x, context);
     range_.describe(context);
     return result;

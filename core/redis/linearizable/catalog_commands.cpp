@@ -6,10 +6,26 @@ namespace covey::core::function_store {
 
 namespace {
 
-static_assert(function_catalog_key.substr(0, reserved_key_prefix.size())
-              == reserved_key_prefix);
+static_assert(function_catalog_key == private_key);
+
+/// Lets a database reach the catalog's key.
+class private_access {
+public:
+  explicit private_access(database& db)
+    : db_(db), was_hidden_(std::exchange(db.hides_private_key, false)) {}
+  ~private_access() {
+    db_.hides_private_key = was_hidden_;
+  }
+  private_access(const private_access&) = delete;
+  private_access& operator=(const private_access&) = delete;
+
+private:
+  database& db_;
+  bool was_hidden_;
+};
 
 reply read_catalog(database& db, const std::vector<std::string>& line) {
+  private_access access{db};
   std::string_view value;
   db.find(line[1], value);
   return version_of(value) == line[2] ? reply::integer(1)
@@ -17,6 +33,7 @@ reply read_catalog(database& db, const std::vector<std::string>& line) {
 }
 
 reply write_catalog(database& db, const std::vector<std::string>& line) {
+  private_access access{db};
   std::string_view value;
   auto old = db.find(line[1], value);
   if (version_of(value) != line[2])
@@ -45,12 +62,24 @@ void add_catalog_commands(std::vector<command_spec>& out) {
                    write_catalog);
 }
 
-std::optional<key_head> find_catalog(database& db) {
+bool serves_catalog(const database& db) {
   const auto& context = db.context();
-  return context.serves(context.slot_for(function_catalog_key),
-                        function_catalog_key)
-           ? db.find(function_catalog_key)
-           : std::nullopt;
+  return context.serves(context.slot_for(private_key), private_key);
+}
+
+std::optional<key_head> find_catalog(database& db) {
+  private_access access{db};
+  return serves_catalog(db) ? db.find(private_key) : std::nullopt;
+}
+
+void clear_all_but_catalog(database& db) {
+  auto functions = find_catalog(db);
+  if (functions && db.totals().keys == 1)
+    return;
+  db.clear();
+  private_access access{db};
+  if (functions && functions->collection == 0)
+    db.store(private_key, std::move(*functions), std::nullopt);
 }
 
 } // namespace covey::core::function_store

@@ -19,6 +19,10 @@ std::string version_of(std::string_view catalog);
 
 void add_catalog_commands(std::vector<command_spec>& out);
 
+/// Whether the key belongs to this partition.
+bool serves_catalog(const database& db);
+/// FLUSHDB.
+void clear_all_but_catalog(database& db);
 /// The key's head, if this partition has it.
 std::optional<key_head> find_catalog(database& db);
 

@@ -6,7 +6,6 @@
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/function_catalog.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
@@ -278,12 +277,7 @@ reply flushdb(database& db, const command_line& line) {
   auto mode = line.size() == 2 ? lower(line[1]) : "";
   if (line.size() != 1 && mode != "async" && mode != "sync")
     return reply::error(syntax_error);
-  auto functions = function_store::find_catalog(db);
-  if (functions && db.totals().keys == 1)
-    return reply::ok();
-  db.clear();
-  if (functions && functions->collection == 0)
-    db.store(function_catalog_key, std::move(*functions), std::nullopt);
+  function_store::clear_all_but_catalog(db);
   return reply::ok();
 }
 
@@ -303,20 +297,19 @@ reply scan(database& db, const command_line& line) {
                [&](std::string_view row, std::string_view) {
                  byte_reader in{row.substr(row_key::kind_prefix_bytes)};
                  auto previous = std::exchange(slot, in.u16());
+                 auto key = public_name(in.raw(in.remaining()));
                  if (slot != previous && names.size() >= options.count)
                    next = slot;
-                 else if (hold_element(db, in.remaining()))
-                   names.emplace_back(in.raw(in.remaining()));
+                 else if (key && hold_element(db, key->size()))
+                   names.emplace_back(*key);
                  return next == 0;
                });
   bounded_glob glob;
   std::vector<reply> found;
   std::string_view value;
   for (auto& key : names)
-    if (auto head
-        = glob.matches(options.pattern, key) && key != function_catalog_key
-            ? db.find(key, value)
-            : std::nullopt;
+    if (auto head = glob.matches(options.pattern, key) ? db.find(key, value)
+                                                       : std::nullopt;
         head && (options.type.empty() || options.type == to_string(head->kind)))
       found.push_back(reply::bulk(std::move(key)));
   if (glob.exhausted())
@@ -329,19 +322,19 @@ reply keys(database& db, const command_line& line) {
   std::vector<std::string> names;
   bounded_glob glob;
   auto generation = db.totals().generation;
-  db.scan_rows(row_key::head(generation, 0, {}),
-               row_key::head(generation, slot_count, {}),
-               [&](std::string_view row, std::string_view) {
-                 auto key = row.substr(row_key::kind_prefix_bytes + 2);
-                 if (glob.matches(line[1], key) && hold_element(db, key.size()))
-                   names.emplace_back(key);
-                 return !glob.exhausted();
-               });
+  db.scan_rows(
+    row_key::head(generation, 0, {}), row_key::head(generation, slot_count, {}),
+    [&](std::string_view row, std::string_view) {
+      auto key = public_name(row.substr(row_key::kind_prefix_bytes + 2));
+      if (key && glob.matches(line[1], *key) && hold_element(db, key->size()))
+        names.emplace_back(*key);
+      return !glob.exhausted();
+    });
   if (glob.exhausted())
     return reply::error(bounded_glob::too_complex);
   std::vector<reply> result;
   for (auto& key : names)
-    if (key != function_catalog_key && db.find(key))
+    if (db.find(key))
       result.push_back(reply::bulk(std::move(key)));
   return reply::array(std::move(result));
 }

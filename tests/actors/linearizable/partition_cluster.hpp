@@ -54,6 +54,7 @@ public:
       = std::make_shared<storage::memory_disk>();
     std::unique_ptr<storage::memory_engine> engine;
     std::shared_ptr<core::settings_survey> survey;
+    std::shared_ptr<node_views> published;
     /// Empty while the node is down.
     std::deque<worker> workers;
     std::unique_ptr<simulated_gateway> gateway;
@@ -174,6 +175,7 @@ public:
     auto options = options_;
     options.replicas.budget = std::make_shared<core::replica_budget>();
     options.replicas.large_queue = std::make_shared<operation_queue>();
+    options.replicas.views = x.published = std::make_shared<node_views>();
     options.survey = x.survey = std::make_shared<core::settings_survey>();
     for (uint32_t w = 0; w < x.worker_count; ++w) {
       options.replicas.share = {w, x.worker_count};
@@ -262,6 +264,14 @@ public:
     else
       nodes[i].gateway->submit({ks.instance, core::partition_of(ks, slot)},
                                std::move(x), done);
+  }
+
+  /// As a port does for the replies that it has read from a view.
+  void check_leader(index i, const core::partition_id& partition,
+                    uint64_t leadership, const callback& done) {
+    host_of(i, partition)
+      .host->check_leader(
+        {nodes[i].gateway->expect(done), partition, leadership, now_ms + 3000});
   }
 
   void step() {

@@ -68,10 +68,14 @@ public:
     later_.push_back(std::move(f));
   }
 
+  /// Returns the ticket whose completion goes to `done`.
+  uint64_t expect(callback done) {
+    waiting_.emplace(++last_ticket_, std::move(done));
+    return last_ticket_;
+  }
   void submit(const core::partition_id& partition, core::routed_request x,
               callback done) {
-    x.ticket = ++last_ticket_;
-    waiting_.emplace(x.ticket, std::move(done));
+    x.ticket = expect(std::move(done));
     node_.submit(partition, std::move(x));
   }
   /// Routes the request again while a split or merge moves its range.
