@@ -1,4 +1,4 @@
-"""Three nodes that run with bench/counts_shim.c, for the scripts that count their work."""
+"""Nodes that run with bench/counts_shim.c, for the scripts that count their work."""
 
 import contextlib
 import mmap
@@ -150,10 +150,16 @@ def start_all(nodes: list[CountedNode]) -> None:
 
 
 def start_cluster(
-    stack: contextlib.ExitStack, program: pathlib.Path, policy: str, workers: int, valgrind: bool
+    stack: contextlib.ExitStack,
+    program: pathlib.Path,
+    policy: str,
+    workers: int,
+    valgrind: bool,
+    size: int = 3,
 ) -> list[CountedNode]:
     """The clocks of the nodes run slowly afterwards."""
-    cluster = Cluster(3, {"default": {"policy": policy}}, SETTINGS | {"runtime.workers": workers})
+    settings = SETTINGS | {"runtime.workers": workers}
+    cluster = Cluster(size, {"default": {"policy": policy}}, settings)
     stack.callback(cluster.close)
     nodes = [CountedNode(stack, x, program) for x in cluster]
     start_all(nodes)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Counts the work behind one request in a three-node cluster, whatever else the machine does.
+"""Counts the work behind one request in a cluster of three nodes or one, whatever else the machine does.
 
-usage: bench/counts.py [--valgrind] [--workers N] [--policies lww,linearizable] [--coveyd FILE]
+usage: bench/counts.py [--valgrind] [--nodes 1] [--workers N] [--policies lww] [--coveyd FILE]
 
 Every figure is per request, summed over the nodes. Values have 100 bytes. The loads are:
 
@@ -71,6 +71,10 @@ BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
     (2, "lww", "SET", "batch"): {"peer_sends": 0.52, "messages": 3.5, "commits": 0.34},
     (2, "lww", "GET", "batch"): {"peer_sends": 0.31, "messages": 2},
 }
+ONE_NODE_BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
+    (1, "linearizable", "GET", "pipeline"): {"instructions": 3_800},
+    (2, "linearizable", "GET", "batch"): {"messages": 0.02},
+}
 # In this order, because reads follow their writes.
 LOADS = [
     *(("SET", x) for x in ("alone", "trickle", "batch", "pipeline")),
@@ -95,7 +99,7 @@ class Client:
 
     def __init__(self, stack: contextlib.ExitStack, nodes: list[CountedNode]) -> None:
         self.nodes = nodes
-        addresses = (("127.0.0.1", nodes[i % 3].port) for i in range(CONNECTIONS))
+        addresses = (("127.0.0.1", nodes[i % len(nodes)].port) for i in range(CONNECTIONS))
         self.sockets = [stack.enter_context(socket.create_connection(x)) for x in addresses]
         self.awaited = dict.fromkeys(self.sockets, b"")
         self.random = random.Random(1)
@@ -251,7 +255,7 @@ def measure_policy(options: argparse.Namespace, policy: str, columns: list[str])
     over = []
     with contextlib.ExitStack() as stack:
         nodes = counted_nodes.start_cluster(
-            stack, options.coveyd, policy, options.workers, options.valgrind
+            stack, options.coveyd, policy, options.workers, options.valgrind, options.nodes
         )
         client = Client(stack, nodes)
         client.fill()
@@ -267,7 +271,8 @@ def measure_policy(options: argparse.Namespace, policy: str, columns: list[str])
             settle(nodes)
             keep_as = options.profiles and options.profiles / f"{policy}-{command}-{load}"
             name = f"{policy:12} {command:5} {load:8}"
-            budgets = BUDGETS.get((options.workers, policy, command, load), {})
+            table = ONE_NODE_BUDGETS if options.nodes == 1 else BUDGETS
+            budgets = table.get((options.workers, policy, command, load), {})
             for _ in range(MEASUREMENTS):
                 found = measure(client, command, load, options.valgrind, keep_as)
                 print(name, *(cell(found.get(x)) for x in columns), flush=True)
@@ -288,6 +293,7 @@ def main() -> int:
     )
     parser.add_argument("--valgrind", action="store_true")
     parser.add_argument("--profiles", type=pathlib.Path, help="keep files for callgrind_annotate")
+    parser.add_argument("--nodes", type=int, choices=(1, 3), default=3)
     parser.add_argument("--workers", type=int, default=1)
     parser.add_argument("--policies", default="lww,linearizable")
     parser.add_argument("--loads", default="alone,trickle,batch,pipeline,large")

@@ -255,11 +255,14 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SANITIZE)
   add_test(NAME bench.counts COMMAND ${counts} --loads alone,trickle)
   add_test(NAME bench.counts_of_instructions COMMAND ${counts} --valgrind)
   add_test(NAME bench.counts_of_two_workers COMMAND ${counts} --workers 2 --loads batch)
+  set(one_node ${counts} --nodes 1 --policies linearizable)
+  add_test(NAME bench.counts_of_views COMMAND ${one_node} --workers 2 --loads batch)
+  add_test(NAME bench.counts_of_one_node COMMAND ${one_node} --valgrind --loads pipeline)
   set(workloads ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/workloads.py)
   add_test(NAME bench.workloads COMMAND ${workloads} --fast)
   add_test(NAME bench.workloads_of_instructions COMMAND ${workloads})
   set(counts bench.counts bench.counts_of_instructions bench.counts_of_two_workers
-    bench.workloads bench.workloads_of_instructions)
+    bench.counts_of_views bench.counts_of_one_node bench.workloads bench.workloads_of_instructions)
   # Other tests would change the batches that two threads of a node form.
   set_tests_properties(${counts} PROPERTIES LABELS bench TIMEOUT 900 RUN_SERIAL ON
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")

@@ -6,12 +6,11 @@
 #include "covey/actors/ports/pending_call.hpp"
 #include "covey/core/base/bytes.hpp"
 
-#include <vector>
+#include <optional>
 
 namespace covey {
 
-/// Strings, statuses, integers and nil are read in place. If the response has
-/// any other reply, all are decoded first.
+/// Each call gets its reply as a view of the response.
 class call_replies {
 public:
   /// `response` outlives this object, and is for `sent` calls. Only a leader
@@ -26,14 +25,14 @@ public:
   void finish_next(pending_call& x);
 
 private:
-  void decode(size_t sent, size_t min_replies);
+  void fail(pending_call& x, core::reply error) const;
 
   const keyspace_host& host_;
   client_answer& response_;
   core::byte_reader in_;
-  /// Empty if the replies are read in place.
-  std::vector<core::reply> decoded_;
-  size_t count_ = 0;
+  /// Set if the response is one error for all calls.
+  std::optional<core::reply> common_error_;
+  size_t count_;
   size_t next_ = 0;
 };
 

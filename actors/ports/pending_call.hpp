@@ -48,8 +48,8 @@ struct call_source {
   std::shared_ptr<const void> use{};
 };
 
-/// The caller owns it, and keeps it in place until `finish` or
-/// `finish_with_text` is called, or the port stops.
+/// The caller owns it, and keeps it in place until one of the `finish`
+/// functions is called, or the port stops.
 struct pending_call {
   virtual ~pending_call() = default;
 
@@ -57,6 +57,10 @@ struct pending_call {
   /// The same for a bulk string or a status. `text` is valid during the call.
   virtual void finish_with_text(core::reply::kind what, std::string_view text) {
     finish({what, 0, std::string{text}, {}});
+  }
+  /// The same for the valid encoding of a reply that has `count` items.
+  virtual void finish_with_items(size_t /*count*/, std::string_view encoded) {
+    finish(core::decode_reply(encoded).value_or(core::reply{}));
   }
   /// `arguments` stays as it is, unless this is called first.
   virtual void before_change() {}

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/commands_reference.hpp"
 
 #include "covey/actors/redis/base/redis_request.hpp"

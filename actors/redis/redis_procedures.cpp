@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/redis_procedures.hpp"
 
 #include "covey/actors/redis/base/redis_request.hpp"

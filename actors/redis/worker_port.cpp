@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/worker_port.hpp"
 
 #include "covey/actors/redis/commands/redis_commands.hpp"

@@ -23,7 +23,9 @@ inline std::optional<int64_t> to_integer(std::string_view x) {
   int64_t result = 0;
   const auto* end = x.data() + x.size();
   auto [stop, code] = std::from_chars(x.data(), end, result);
-  if (code != std::errc{} || stop != end || std::to_string(result) != x)
+  if (code != std::errc{} || stop != end)
+    return std::nullopt;
+  if (x.size() > 1 && x[x.front() == '-' ? 1 : 0] == '0')
     return std::nullopt;
   return result;
 }

@@ -20,7 +20,7 @@ inline constexpr const char* wrong_kind
   = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
 /// The whole text as a number; nothing if it is none.
-std::optional<long double> to_real(const std::string& x);
+std::optional<long double> to_real(std::string_view x);
 /// "10.5", "3", never "1e3"; nothing if it is no number.
 std::optional<std::string> sum_of(long double x, long double y);
 

@@ -64,14 +64,14 @@ struct bit_range {
 
   /// Each reads the argument in place `i`; what is not there stays as it is.
   /// Gives what is wrong with it, if anything.
-  const char* read_first(const std::vector<std::string>& xs, size_t i) {
+  const char* read_first(const command_line& xs, size_t i) {
     return read(xs, i, first);
   }
-  const char* read_last(const std::vector<std::string>& xs, size_t i) {
+  const char* read_last(const command_line& xs, size_t i) {
     return read(xs, i, last);
   }
   /// BYTE or BIT.
-  const char* read_unit(const std::vector<std::string>& xs, size_t i) {
+  const char* read_unit(const command_line& xs, size_t i) {
     auto unit = i < xs.size() ? lower(xs[i]) : "byte";
     in_bits = unit == "bit";
     return (in_bits || unit == "byte") && xs.size() <= i + 1 ? nullptr
@@ -91,8 +91,7 @@ struct bit_range {
   }
 
 private:
-  static const char* read(const std::vector<std::string>& xs, size_t i,
-                          int64_t& out) {
+  static const char* read(const command_line& xs, size_t i, int64_t& out) {
     if (i >= xs.size())
       return nullptr;
     auto number = to_integer(xs[i]);
@@ -241,7 +240,7 @@ struct field_step {
   }
 };
 
-std::optional<bit_number> number_type(const std::string& text) {
+std::optional<bit_number> number_type(std::string_view text) {
   if (text.empty() || (text[0] != 'i' && text[0] != 'u'))
     return std::nullopt;
   auto bits = to_integer(std::string_view{text}.substr(1));
@@ -252,7 +251,7 @@ std::optional<bit_number> number_type(const std::string& text) {
 }
 
 /// The arguments of BITFIELD; `wrong` says what is wrong with them.
-std::vector<field_step> field_steps(const std::vector<std::string>& xs,
+std::vector<field_step> field_steps(const command_line& xs,
                                     const char*& wrong) {
   std::vector<field_step> result;
   field_step next;

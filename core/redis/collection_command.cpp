@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 #include <algorithm>
 #include <forward_list>
@@ -97,6 +98,15 @@ reply on_collection(const command_call& x, value_kind kind,
   auto result = run(x, packed);
   packed.save(kind, x.state);
   return result;
+}
+
+reply list_items(const command_call& x, collection_access& items,
+                 reply::kind what, bool wants_names) {
+  auto all = items.all();
+  reply_items result{x.sink, what, all.size()};
+  for (const auto& [name, value] : all)
+    result.add_bulk(wants_names ? name : value);
+  return result.finish();
 }
 
 reply remove_items(const command_call& x, collection_access& items) {

@@ -13,6 +13,10 @@ using collection_function = reply(const command_call&, collection_access&);
 reply on_collection(const command_call& x, value_kind kind,
                     collection_function* run);
 
+/// All names, or all values.
+reply list_items(const command_call& x, collection_access& items,
+                 reply::kind what, bool wants_names);
+
 /// HDEL and SREM: how many of those named there were.
 reply remove_items(const command_call& x, collection_access& items);
 

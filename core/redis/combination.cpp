@@ -66,8 +66,7 @@ std::string combined(bit_operation how,
   return result;
 }
 
-reply parse_bitop(const std::vector<std::string>& arguments,
-                  bit_operation& how) {
+reply parse_bitop(const command_line& arguments, bit_operation& how) {
   auto name = lower(arguments[1]);
   how = name == "and"   ? bit_operation::and_of
         : name == "or"  ? bit_operation::or_of
@@ -80,8 +79,7 @@ reply parse_bitop(const std::vector<std::string>& arguments,
                   : syntax_error);
 }
 
-reply parse_sintercard(const std::vector<std::string>& arguments,
-                       sintercard_options& out) {
+reply parse_sintercard(const command_line& arguments, sintercard_options& out) {
   auto keys = to_integer(arguments[1]).value_or(0);
   if (keys < 1)
     return reply::error("ERR numkeys should be greater than 0");

@@ -25,8 +25,7 @@ std::string combined(bit_operation how,
                      const std::vector<std::string_view>& values);
 
 /// Reads the operation of BITOP. Returns an error, or nil if it is valid.
-reply parse_bitop(const std::vector<std::string>& arguments,
-                  bit_operation& how);
+reply parse_bitop(const command_line& arguments, bit_operation& how);
 
 struct sintercard_options {
   size_t keys = 0;
@@ -34,7 +33,6 @@ struct sintercard_options {
 };
 
 /// Reads SINTERCARD's arguments. Returns an error, or nil if they are valid.
-reply parse_sintercard(const std::vector<std::string>& arguments,
-                       sintercard_options& out);
+reply parse_sintercard(const command_line& arguments, sintercard_options& out);
 
 } // namespace covey::core

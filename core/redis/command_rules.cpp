@@ -114,9 +114,8 @@ command_rules::command_rules(const command_table& table)
   }
 }
 
-const command_rule*
-command_rules::find(const command_spec& spec,
-                    const std::vector<std::string>& line) const {
+const command_rule* command_rules::find(const command_spec& spec,
+                                        const command_line& line) const {
   const auto& rules = of(spec);
   if (rules.size() == 1 && rules.front().subcommand.empty())
     return &rules.front();

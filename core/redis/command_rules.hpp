@@ -61,7 +61,7 @@ public:
   }
   /// Null if the command line has no rule.
   const command_rule* find(const command_spec& spec,
-                           const std::vector<std::string>& line) const;
+                           const command_line& line) const;
 
 private:
   const command_spec* first_row_;

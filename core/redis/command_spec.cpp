@@ -7,7 +7,7 @@
 namespace covey::core {
 
 std::vector<std::string_view>
-command_spec::keys_in(const std::vector<std::string>& arguments) const {
+command_spec::keys_in(const command_line& arguments) const {
   if (find_keys != nullptr)
     return find_keys(arguments);
   std::vector<std::string_view> result;
@@ -26,8 +26,7 @@ command_spec::keys_in(const std::vector<std::string>& arguments) const {
   return result;
 }
 
-bool command_spec::is_blind_write(
-  const std::vector<std::string>& arguments) const {
+bool command_spec::is_blind_write(const command_line& arguments) const {
   if (!has(command_flag::overwrite))
     return false;
   // Each expiry option is followed by its number.

@@ -152,17 +152,15 @@ inline constexpr key_positions all_keys{1, -1, 1};
 struct command_spec {
   using pure_function = reply(const command_call&);
   using port_function = void(redis::redis_call&);
-  using row_function = reply(database&, const std::vector<std::string>&);
+  using row_function = reply(database&, const command_line&);
   /// Gets command lines of any arity, and returns views into them.
-  using key_function
-    = std::vector<std::string_view>(const std::vector<std::string>&);
+  using key_function = std::vector<std::string_view>(const command_line&);
   /// Returns nothing if the command must run on the whole string.
-  using part_function = std::optional<reply>(core::on_rows::string_key&,
-                                             const std::vector<std::string>&);
+  using part_function
+    = std::optional<reply>(core::on_rows::string_key&, const command_line&);
   /// Returns the events for one changed key of a command line.
   using event_function
-    = std::string(const command_spec&, const std::vector<std::string>&,
-                  const std::string&);
+    = std::string(const command_spec&, const command_line&, std::string_view);
 
   /// A pure function of the arguments and at most one value.
   command_spec(std::string_view lowercase_name, int argument_count,
@@ -229,11 +227,10 @@ struct command_spec {
     return arity > 0 ? count == arity : count >= -arity;
   }
   /// Views into `arguments`, which may have the wrong arity.
-  std::vector<std::string_view>
-  keys_in(const std::vector<std::string>& arguments) const;
+  std::vector<std::string_view> keys_in(const command_line& arguments) const;
   /// Calls `f(key)` for each of `keys_in`, usually without an allocation.
   template <class F>
-  void for_each_key(const std::vector<std::string>& arguments, F f) const {
+  void for_each_key(const command_line& arguments, F f) const {
     if (find_keys != nullptr || keys.first < 0) {
       for (auto key : keys_in(arguments))
         f(key);
@@ -245,7 +242,7 @@ struct command_spec {
       f(std::string_view{arguments[static_cast<size_t>(i)]});
   }
   /// Whether neither the new value nor the reply depends on the old value.
-  bool is_blind_write(const std::vector<std::string>& arguments) const;
+  bool is_blind_write(const command_line& arguments) const;
 
   std::string_view name;
   /// The number of arguments including the name; a minimum if negative.

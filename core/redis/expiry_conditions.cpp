@@ -4,8 +4,7 @@
 
 namespace covey::core {
 
-std::string expiry_conditions::read(const std::vector<std::string>& xs,
-                                    size_t end) {
+std::string expiry_conditions::read(const command_line& xs, size_t end) {
   for (size_t i = 3; i < end; ++i) {
     auto option = lower(xs[i]);
     auto* flag = option == "nx"   ? &never
@@ -14,7 +13,7 @@ std::string expiry_conditions::read(const std::vector<std::string>& xs,
                  : option == "lt" ? &sooner
                                   : nullptr;
     if (flag == nullptr)
-      return "ERR Unsupported option " + xs[i];
+      return "ERR Unsupported option " + std::string{xs[i]};
     *flag = true;
   }
   if (never && (expires || later || sooner))

@@ -16,7 +16,7 @@ struct expiry_conditions {
 
   /// Reads the arguments from the one after the time up to `end`. Returns an
   /// error text, or an empty string.
-  std::string read(const std::vector<std::string>& xs, size_t end);
+  std::string read(const command_line& xs, size_t end);
   /// A `current_ms` of 0 means never.
   bool hold(uint64_t current_ms, int64_t next_ms) const {
     auto current = static_cast<int64_t>(current_ms);

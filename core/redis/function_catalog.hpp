@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/values/command_line.hpp"
 #include "covey/core/values/reply.hpp"
 
 #include <array>
@@ -25,6 +26,11 @@ inline constexpr uint8_t function_no_writes = 1;
 inline constexpr uint8_t function_allows_oom = 2;
 /// Only in a call: the function is from the catalog of the call's keyspace.
 inline constexpr uint8_t function_is_local = 128;
+
+/// Of a call of a library, whose last argument begins with them.
+inline uint8_t function_flags(const command_line& call) {
+  return call.back().empty() ? 0 : static_cast<uint8_t>(call.back().front());
+}
 
 struct library_function {
   std::string name;

@@ -3,6 +3,7 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/collection_command.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 #include <cmath>
 
@@ -24,39 +25,33 @@ reply hmget(const command_call& x, collection_access& items) {
   // A large field may be named any number of times.
   constexpr size_t max_bytes = 32 << 20;
   size_t bytes = 0;
-  std::vector<reply> result;
+  reply_items result{x.sink, reply::kind::array, x.arguments.size() - 2};
   for (size_t i = 2; i < x.arguments.size(); ++i) {
-    result.push_back(held(items.find(x.arguments[i])));
-    bytes += result.back().text.size();
+    auto value = items.find(x.arguments[i]);
+    bytes += value.value_or("").size();
     if (bytes > max_bytes)
       return reply::error("ERR the reply is too large: request fewer fields");
+    result.add_optional(value);
   }
-  return reply::array(std::move(result));
+  return result.finish();
 }
 
-reply hgetall(const command_call&, collection_access& items) {
-  std::vector<reply> result;
+reply hgetall(const command_call& x, collection_access& items) {
   auto all = items.all();
-  result.reserve(2 * all.size());
+  reply_items result{x.sink, reply::kind::map, 2 * all.size()};
   for (const auto& [field, value] : all) {
-    result.push_back(reply::bulk(std::string{field}));
-    result.push_back(reply::bulk(std::string{value}));
+    result.add_bulk(field);
+    result.add_bulk(value);
   }
-  return reply::map(std::move(result));
+  return result.finish();
 }
 
-reply hkeys(const command_call&, collection_access& items) {
-  std::vector<reply> result;
-  for (const auto& x : items.all())
-    result.push_back(reply::bulk(std::string{x.first}));
-  return reply::array(std::move(result));
+reply hkeys(const command_call& x, collection_access& items) {
+  return list_items(x, items, reply::kind::array, true);
 }
 
-reply hvals(const command_call&, collection_access& items) {
-  std::vector<reply> result;
-  for (const auto& x : items.all())
-    result.push_back(reply::bulk(std::string{x.second}));
-  return reply::array(std::move(result));
+reply hvals(const command_call& x, collection_access& items) {
+  return list_items(x, items, reply::kind::array, false);
 }
 
 reply hlen(const command_call&, collection_access& items) {
@@ -118,7 +113,7 @@ reply hdel(const command_call& x, collection_access& items) {
 
 /// Stores what a number has become.
 reply set_number(const command_call& x, collection_access& items,
-                 const std::string& text, reply answer) {
+                 std::string_view text, reply answer) {
   items.update(x.arguments[2], text);
   return answer;
 }

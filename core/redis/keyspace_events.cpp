@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::string_view classes_of_all = "g$lshzxetd";
 
-using event_line = std::vector<std::string>;
 using change_action = key_change::action;
 
 char class_of(value_kind kind) {
@@ -20,7 +19,7 @@ char class_of(value_kind kind) {
 }
 
 /// Whether one of the arguments from `first` on is one of `words`.
-bool has_option(const event_line& line, size_t first,
+bool has_option(const command_line& line, size_t first,
                 std::initializer_list<std::string_view> words) {
   constexpr size_t longest_option = 8;
   for (auto i = first; i < line.size(); ++i)
@@ -31,13 +30,13 @@ bool has_option(const event_line& line, size_t first,
 }
 
 /// The word of LMPOP, ZMPOP and their blocking forms that follows the keys.
-std::string popped_end(const command_spec& spec, const event_line& line) {
+std::string popped_end(const command_spec& spec, const command_line& line) {
   size_t count_at = spec.has(command_flag::blocking) ? 2 : 1;
   auto keys = static_cast<size_t>(to_integer(line[count_at]).value_or(0));
-  return lower(line.at(count_at + keys + 1));
+  return lower(line[count_at + keys + 1]);
 }
 
-std::string label_of(const command_spec& spec, const event_line& line,
+std::string label_of(const command_spec& spec, const command_line& line,
                      const key_change& x) {
   auto events
     = spec.find_events != nullptr ? spec.find_events(spec, line, x.key)
@@ -69,24 +68,24 @@ std::string default_label(const key_change& x) {
 
 } // namespace
 
-std::string set_events(const command_spec&, const event_line& line,
-                       const std::string&) {
+std::string set_events(const command_spec&, const command_line& line,
+                       std::string_view) {
   return has_option(line, 3, {"ex", "px", "exat", "pxat"}) ? "$set gexpire"
                                                            : "$set";
 }
 
-std::string getex_events(const command_spec&, const event_line& line,
-                         const std::string&) {
+std::string getex_events(const command_spec&, const command_line& line,
+                         std::string_view) {
   return has_option(line, 2, {"persist"}) ? "gpersist" : "gexpire";
 }
 
-std::string rename_events(const command_spec&, const event_line& line,
-                          const std::string& key) {
+std::string rename_events(const command_spec&, const command_line& line,
+                          std::string_view key) {
   return key == line[1] ? "grename_from" : "grename_to";
 }
 
-std::string list_move_events(const command_spec&, const event_line& line,
-                             const std::string& key) {
+std::string list_move_events(const command_spec&, const command_line& line,
+                             std::string_view key) {
   auto has_sides = line.size() >= 5;
   std::string push
     = has_sides && lower(line[4]) == "right" ? "lrpush" : "llpush";
@@ -94,32 +93,32 @@ std::string list_move_events(const command_spec&, const event_line& line,
   return line[1] == line[2] ? push + ' ' + pop : key == line[1] ? pop : push;
 }
 
-std::string list_pop_events(const command_spec& spec, const event_line& line,
-                            const std::string&) {
+std::string list_pop_events(const command_spec& spec, const command_line& line,
+                            std::string_view) {
   return popped_end(spec, line) == "left" ? "llpop" : "lrpop";
 }
 
-std::string sorted_pop_events(const command_spec& spec, const event_line& line,
-                              const std::string&) {
+std::string sorted_pop_events(const command_spec& spec,
+                              const command_line& line, std::string_view) {
   return "zzpop" + popped_end(spec, line);
 }
 
-std::string zadd_events(const command_spec&, const event_line& line,
-                        const std::string&) {
+std::string zadd_events(const command_spec&, const command_line& line,
+                        std::string_view) {
   for (size_t i = 2; i < line.size() && !to_real(line[i]); ++i)
     if (lower(line[i]) == "incr")
       return "zzincr";
   return "zzadd";
 }
 
-std::string xgroup_events(const command_spec&, const event_line& line,
-                          const std::string&) {
+std::string xgroup_events(const command_spec&, const command_line& line,
+                          std::string_view) {
   return "txgroup-" + lower(line[1]);
 }
 
 void label_changes(std::vector<key_change>& changes, size_t first,
-                   const command_spec& spec,
-                   const std::vector<std::string>& line, const reply& result) {
+                   const command_spec& spec, const command_line& line,
+                   const reply& result) {
   for (auto i = first; i < changes.size() && !result.is_error(); ++i)
     if (auto& x = changes[i];
         x.label.empty() && x.what < change_action::expired)

@@ -16,8 +16,8 @@ command_spec::event_function set_events, getex_events, rename_events,
 /// Labels the changes from `first` on that have no label. A command with this
 /// `result` has just made them.
 void label_changes(std::vector<key_change>& changes, size_t first,
-                   const command_spec& spec,
-                   const std::vector<std::string>& line, const reply& result);
+                   const command_spec& spec, const command_line& line,
+                   const reply& result);
 
 /// The value of notify-keyspace-events.
 class notification_flags {

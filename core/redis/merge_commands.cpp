@@ -10,7 +10,7 @@ namespace covey::core {
 
 namespace {
 
-bool is_condition(const std::string& argument) {
+bool is_condition(std::string_view argument) {
   // The longest is IFEQ.
   if (argument.size() > 4)
     return false;
@@ -20,7 +20,7 @@ bool is_condition(const std::string& argument) {
 }
 
 merge_action action_of(const command_spec& spec,
-                       const argument_list& arguments) {
+                       const command_line& arguments) {
   auto has_options = (spec.has(command_flag::plain_set)
                       || spec.merging == merge_action::set_expiry
                       || spec.merging == merge_action::get_and_expire)

@@ -33,10 +33,10 @@ public:
   }
 
   /// Runs the command, which reads or writes the key.
-  reply run(const std::vector<std::string>& arguments);
+  reply run(const command_line& arguments);
 
 private:
-  using line = std::vector<std::string>;
+  using line = command_line;
 
   reply write(const line& arguments);
   reply read(const line& arguments);

@@ -10,7 +10,8 @@
 
 namespace covey::core {
 
-std::optional<long double> to_real(const std::string& x) {
+std::optional<long double> to_real(std::string_view argument) {
+  std::string x{argument};
   char* end = nullptr;
   errno = 0;
   auto result = std::strtold(x.c_str(), &end);

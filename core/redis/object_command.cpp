@@ -4,12 +4,12 @@
 
 namespace covey::core {
 
-std::optional<reply>
-object_reply_without_key(const std::vector<std::string>& line) {
+std::optional<reply> object_reply_without_key(const command_line& line) {
   auto name = lower(line[1]);
   if (name != "help" && name != "encoding" && name != "refcount"
       && name != "idletime" && name != "freq")
-    return reply::error("ERR unknown subcommand '" + line[1].substr(0, 128)
+    return reply::error("ERR unknown subcommand '"
+                        + std::string{line[1].substr(0, 128)}
                         + "'. Try OBJECT HELP.");
   if (line.size() != (name == "help" ? 2 : 3))
     return wrong_arity("object|" + name);

@@ -8,8 +8,7 @@ namespace covey::core {
 
 /// The reply to OBJECT HELP or to a malformed call. Otherwise nothing, and
 /// `line[2]` is the key.
-std::optional<reply>
-object_reply_without_key(const std::vector<std::string>& line);
+std::optional<reply> object_reply_without_key(const command_line& line);
 
 /// The reply to REFCOUNT, IDLETIME or FREQ, in lowercase, for an existing key.
 /// covey tracks none of them.

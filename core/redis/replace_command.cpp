@@ -17,7 +17,7 @@ reply replace_if_same(const command_call& x) {
     return reply::integer(1);
   }
   auto expires_ms = to_integer(xs[3]).value_or(0);
-  x.state.set(xs[5], static_cast<uint64_t>(expires_ms));
+  x.state.set(std::string{xs[5]}, static_cast<uint64_t>(expires_ms));
   x.state.keeps_expiry = xs[4] == "1";
   return reply::integer(1);
 }
@@ -37,10 +37,11 @@ std::string fingerprint(const value_state& x) {
                  : "none";
 }
 
-std::vector<std::string> replace_same(const std::string& key,
+std::vector<std::string> replace_same(std::string_view key,
                                       const value_state& before,
                                       const value_state& after) {
-  std::vector<std::string> result{"replace|same", key, fingerprint(before)};
+  std::vector<std::string> result{"replace|same", std::string{key},
+                                  fingerprint(before)};
   if (after.value) {
     result.push_back(std::to_string(after.expires_at_ms));
     result.emplace_back(after.keeps_expiry ? "1" : "0");

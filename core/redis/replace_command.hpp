@@ -13,7 +13,7 @@ namespace covey::core {
 std::string fingerprint(const value_state& x);
 /// The command that has a key change from `before` to `after` if it still has
 /// that. It answers 1 then, else 0.
-std::vector<std::string> replace_same(const std::string& key,
+std::vector<std::string> replace_same(std::string_view key,
                                       const value_state& before,
                                       const value_state& after);
 

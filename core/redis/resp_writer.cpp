@@ -1,5 +1,7 @@
 #include "covey/core/redis/resp_writer.hpp"
 
+#include "covey/core/values/reply_parts.hpp"
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -58,13 +60,67 @@ void write_string(char sign, std::string_view text, std::string& out) {
   out += "\r\n";
 }
 
-void write_pairs(const reply& x, int protocol, std::string& out) {
-  write_size('*', x.items.size() / 2, out);
-  for (size_t i = 0; i < x.items.size(); ++i) {
-    if (i % 2 == 0)
-      write_size('*', 2, out);
-    write_reply(x.items[i], protocol, out);
+void write_scalar(reply::kind what, int64_t number, std::string_view text,
+                  int protocol, std::string& out) {
+  switch (what) {
+    case reply::kind::nil:
+      out += protocol == 3 ? "_\r\n" : number == 0 ? "$-1\r\n" : "*-1\r\n";
+      return;
+    case reply::kind::status:
+      return write_line('+', text, out);
+    case reply::kind::error:
+      return write_line('-', text, out);
+    case reply::kind::boolean:
+      if (protocol == 3)
+        return write_line('#', number != 0 ? "t" : "f", out);
+      [[fallthrough]];
+    case reply::kind::integer:
+      return write_size(':', number, out);
+    case reply::kind::real:
+    case reply::kind::big_number:
+      if (protocol == 3)
+        return write_line(what == reply::kind::real ? ',' : '(', text, out);
+      return write_string('$', text, out);
+    case reply::kind::verbatim:
+      if (protocol == 3)
+        return write_string('=', text, out);
+      return write_string('$', text.substr(text.find(':') + 1), out);
+    default:
+      return write_string('$', text, out);
   }
+}
+
+/// `write_item(i)` writes each of the `count` items.
+template <class WriteItem>
+void write_aggregate(reply::kind what, size_t count, int protocol,
+                     std::string& out, WriteItem write_item) {
+  using kind = reply::kind;
+  auto is_typed = protocol == 3;
+  auto nests_pairs = what == (is_typed ? kind::pairs : kind::keyed);
+  if (nests_pairs)
+    write_size('*', count / 2, out);
+  else if (is_typed && (what == kind::map || what == kind::keyed))
+    write_size('%', count / 2, out);
+  else
+    write_size(!is_typed || what == kind::array ? '*'
+               : what == kind::set              ? '~'
+                                                : '>',
+               count, out);
+  for (size_t i = 0; i < count; ++i) {
+    if (nests_pairs && i % 2 == 0)
+      write_size('*', 2, out);
+    write_item(i);
+  }
+}
+
+void write_next(byte_reader& in, int protocol, std::string& out) {
+  auto x = read_reply_part(in);
+  if (!reply::has_items(x.what))
+    return write_scalar(x.what, x.number, x.text, protocol, out);
+  write_aggregate(x.what, static_cast<size_t>(x.number), protocol, out,
+                  [&](size_t) {
+                    write_next(in, protocol, out);
+                  });
 }
 
 } // namespace
@@ -84,60 +140,16 @@ void write_text(reply::kind what, std::string_view text, std::string& out) {
 }
 
 void write_reply(const reply& x, int protocol, std::string& out) {
-  switch (x.what) {
-    case reply::kind::nil:
-      out += protocol == 3 ? "_\r\n" : x.number == 0 ? "$-1\r\n" : "*-1\r\n";
-      return;
-    case reply::kind::status:
-      write_line('+', x.text, out);
-      return;
-    case reply::kind::error:
-      write_line('-', x.text, out);
-      return;
-    case reply::kind::boolean:
-      if (protocol == 3)
-        return write_line('#', x.number != 0 ? "t" : "f", out);
-      [[fallthrough]];
-    case reply::kind::integer:
-      return write_size(':', x.number, out);
-    case reply::kind::real:
-    case reply::kind::big_number:
-      if (protocol == 3)
-        return write_line(x.what == reply::kind::real ? ',' : '(', x.text, out);
-      [[fallthrough]];
-    case reply::kind::bulk:
-      return write_string('$', x.text, out);
-    case reply::kind::verbatim:
-      if (protocol == 3)
-        return write_string('=', x.text, out);
-      return write_string('$', x.text.substr(x.text.find(':') + 1), out);
-    case reply::kind::keyed:
-      if (protocol != 3)
-        return write_pairs(x, protocol, out);
-      [[fallthrough]];
-    case reply::kind::map:
-      if (protocol == 3)
-        write_size('%', x.items.size() / 2, out);
-      else
-        write_size('*', x.items.size(), out);
-      break;
-    case reply::kind::set:
-      write_size(protocol == 3 ? '~' : '*', x.items.size(), out);
-      break;
-    case reply::kind::array:
-      write_size('*', x.items.size(), out);
-      break;
-    case reply::kind::push:
-      write_size(protocol == 3 ? '>' : '*', x.items.size(), out);
-      break;
-    case reply::kind::pairs:
-      if (protocol == 3)
-        return write_pairs(x, protocol, out);
-      write_size('*', x.items.size(), out);
-      break;
-  }
-  for (const auto& item : x.items)
-    write_reply(item, protocol, out);
+  if (!x.has_items())
+    return write_scalar(x.what, x.number, x.text, protocol, out);
+  write_aggregate(x.what, x.items.size(), protocol, out, [&](size_t i) {
+    write_reply(x.items[i], protocol, out);
+  });
+}
+
+void write_encoded(std::string_view bytes, int protocol, std::string& out) {
+  byte_reader in{bytes};
+  write_next(in, protocol, out);
 }
 
 } // namespace covey::core

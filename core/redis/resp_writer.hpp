@@ -19,4 +19,7 @@ void write_text(reply::kind what, std::string_view text, std::string& out);
 /// A lower bound on the number of bytes that `write_reply` appends.
 size_t min_reply_bytes(const reply& x);
 
+/// The same for an encoded reply that `skip_reply` has accepted.
+void write_encoded(std::string_view bytes, int protocol, std::string& out);
+
 } // namespace covey::core

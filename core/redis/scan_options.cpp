@@ -4,7 +4,7 @@
 
 namespace covey::core {
 
-reply key_scan_options::parse(const std::vector<std::string>& line) {
+reply key_scan_options::parse(const command_line& line) {
   auto first = to_integer(line[1]);
   if (!first)
     return reply::error("ERR invalid cursor");

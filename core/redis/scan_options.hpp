@@ -15,7 +15,7 @@ struct key_scan_options {
   std::string type;
 
   /// Returns an error, or nil.
-  reply parse(const std::vector<std::string>& line);
+  reply parse(const command_line& line);
 };
 
 } // namespace covey::core

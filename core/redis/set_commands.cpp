@@ -3,6 +3,7 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/collection_command.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 namespace covey::core {
 
@@ -15,17 +16,14 @@ reply sismember(const command_call& x, collection_access& items) {
 }
 
 reply smismember(const command_call& x, collection_access& items) {
-  std::vector<reply> result;
+  reply_items result{x.sink, reply::kind::array, x.arguments.size() - 2};
   for (size_t i = 2; i < x.arguments.size(); ++i)
-    result.push_back(reply::integer(items.find(x.arguments[i]) ? 1 : 0));
-  return reply::array(std::move(result));
+    result.add(reply::integer(items.find(x.arguments[i]) ? 1 : 0));
+  return result.finish();
 }
 
-reply smembers(const command_call&, collection_access& items) {
-  std::vector<reply> result;
-  for (const auto& x : items.all())
-    result.push_back(reply::bulk(std::string{x.first}));
-  return reply::set(std::move(result));
+reply smembers(const command_call& x, collection_access& items) {
+  return list_items(x, items, reply::kind::set, true);
 }
 
 reply scard(const command_call&, collection_access& items) {

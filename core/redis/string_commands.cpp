@@ -43,7 +43,7 @@ struct set_options {
 };
 
 /// False: that is none.
-bool read_options(const std::vector<std::string>& xs, set_options& out) {
+bool read_options(const command_line& xs, set_options& out) {
   for (size_t i = 3; i < xs.size(); ++i) {
     auto option = lower(xs[i]);
     auto is_time = option == "ex" || option == "px" || option == "exat"
@@ -96,9 +96,9 @@ reply set(const command_call& x) {
   if (!fits)
     return how.gets ? before : reply{};
   state.keeps_expiry = how.keeps_expiry;
-  state.set(x.arguments[2], how.keeps_expiry
-                              ? state.expires_at_ms
-                              : static_cast<uint64_t>(*expires_ms));
+  state.set(std::string{x.arguments[2]},
+            how.keeps_expiry ? state.expires_at_ms
+                             : static_cast<uint64_t>(*expires_ms));
   return how.gets ? before : reply::ok();
 }
 
@@ -108,7 +108,7 @@ reply set_for(const command_call& x, const char* unit, const char* name) {
   auto expires_ms = expiry(unit, x.arguments[2], x.context.now_ms);
   if (!expires_ms)
     return bad_expiry(name);
-  x.state.set(x.arguments[3], static_cast<uint64_t>(*expires_ms));
+  x.state.set(std::string{x.arguments[3]}, static_cast<uint64_t>(*expires_ms));
   return reply::ok();
 }
 
@@ -123,13 +123,13 @@ reply psetex(const command_call& x) {
 reply setnx(const command_call& x) {
   if (x.state.value)
     return reply::integer(0);
-  x.state.set(x.arguments[2], 0);
+  x.state.set(std::string{x.arguments[2]}, 0);
   return reply::integer(1);
 }
 
 reply getset(const command_call& x) {
   auto before = value_of(x.state);
-  x.state.set(x.arguments[2], 0);
+  x.state.set(std::string{x.arguments[2]}, 0);
   return before;
 }
 
@@ -169,7 +169,8 @@ reply strlen(const command_call& x) {
 }
 
 reply append(const command_call& x) {
-  auto next = x.state.value.value_or(std::string{}) + x.arguments[2];
+  auto next = x.state.value.value_or(std::string{});
+  next += x.arguments[2];
   if (next.size() > x.context.max_value_bytes)
     return reply::error(too_long);
   x.state.keep(std::move(next));
@@ -207,7 +208,7 @@ reply setrange(const command_call& x) {
 }
 
 /// What Redis would keep a collection as, with its defaults.
-reply encoding_of(const std::string& value, value_kind kind) {
+reply encoding_of(std::string_view value, value_kind kind) {
   auto items = decode_items(value, kind).value_or(collection_items{});
   auto all_are = [&items](auto small) {
     return std::all_of(items.begin(), items.end(), small);

@@ -4,21 +4,22 @@ namespace covey::core {
 
 namespace {
 
-reply refer_to_help(const char* problem, const std::vector<std::string>& line) {
-  auto name = line.front();
+reply refer_to_help(const char* problem, const command_line& line) {
+  std::string name{line.front()};
   for (auto& c : name)
     c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return reply::error(std::string{problem} + " '" + line[1].substr(0, 128)
-                      + "'. Try " + name + " HELP.");
+  return reply::error(std::string{problem} + " '"
+                      + std::string{line[1].substr(0, 128)} + "'. Try " + name
+                      + " HELP.");
 }
 
 } // namespace
 
-reply unknown_subcommand(const std::vector<std::string>& line) {
+reply unknown_subcommand(const command_line& line) {
   return refer_to_help("ERR unknown subcommand", line);
 }
 
-reply misused_subcommand(const std::vector<std::string>& line) {
+reply misused_subcommand(const command_line& line) {
   return refer_to_help(
     "ERR unknown subcommand or wrong number of arguments for", line);
 }

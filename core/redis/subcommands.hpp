@@ -9,9 +9,9 @@
 namespace covey::core {
 
 /// `line` has at least the command and the subcommand.
-reply unknown_subcommand(const std::vector<std::string>& line);
+reply unknown_subcommand(const command_line& line);
 /// For a known subcommand with too many arguments.
-reply misused_subcommand(const std::vector<std::string>& line);
+reply misused_subcommand(const command_line& line);
 /// The reply to HELP.
 reply list_subcommands(std::initializer_list<const char*> synopses);
 

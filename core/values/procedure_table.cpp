@@ -10,8 +10,8 @@ namespace covey::core {
 
 namespace {
 
-reply unknown_procedure(const std::string& name) {
-  return reply::error("ERR unknown command '" + name + "'");
+reply unknown_procedure(std::string_view name) {
+  return reply::error("ERR unknown command '" + std::string{name} + "'");
 }
 
 } // namespace

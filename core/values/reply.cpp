@@ -1,7 +1,8 @@
 #include "covey/core/values/reply.hpp"
 
-#include "covey/core/base/bytes.hpp"
+#include "covey/core/values/reply_parts.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -10,12 +11,7 @@ namespace covey::core {
 
 namespace {
 
-/// Of scripts: what is deeper is none of theirs.
-/// A transaction adds one level.
-constexpr int max_depth = 17;
-
-/// DO NOT CHANGE: these travel. The first takes the place of a reply's kind.
-constexpr uint8_t encoded_failure_kind = 15;
+/// DO NOT CHANGE: this travels.
 constexpr int64_t maybe_written_bit = 0x100;
 
 bool has_number(const reply& x) {
@@ -39,24 +35,23 @@ void append(const reply& x, byte_writer& out) {
 }
 
 bool read(byte_reader& in, reply& out, int depth) {
-  out.what = static_cast<reply::kind>(in.u8());
-  if (out.what > reply::kind{encoded_failure_kind} || depth > max_depth)
+  auto x = read_reply_part(in);
+  if (x.what > reply::kind::boolean || depth > max_reply_levels)
     return false;
-  if (out.what == reply::kind{encoded_failure_kind}) {
-    out.what = reply::kind::error;
-    out.number = static_cast<int64_t>(in.varint());
-    out.text = in.bytes();
-  } else if (has_number(out)) {
-    out.number = static_cast<int64_t>(in.u64());
-  } else if (out.what == reply::kind::nil) {
-    out.number = in.bytes().empty() ? 0 : 1;
-  } else if (out.has_items()) {
-    for (auto n = in.varint(); n > 0 && in.ok(); --n)
-      if (!read(in, out.items.emplace_back(), depth + 1))
-        return false;
-  } else {
-    out.text = in.bytes();
+  out.what = x.what;
+  if (!out.has_items()) {
+    out.number = x.number;
+    out.text = x.text;
+    return in.ok();
   }
+  // An item has at least two bytes.
+  constexpr uint64_t max_reserved_items = 1024;
+  auto count = static_cast<uint64_t>(x.number);
+  out.items.reserve(
+    std::min({count, uint64_t{in.remaining() / 2}, max_reserved_items}));
+  for (; count > 0 && in.ok(); --count)
+    if (!read(in, out.items.emplace_back(), depth + 1))
+      return false;
   return in.ok();
 }
 
@@ -128,16 +123,6 @@ std::string encode_array(size_t count, std::string_view items) {
   append_array_header(count, result);
   result.append(items);
   return result;
-}
-
-void decode_items(std::string_view bytes, std::vector<reply>& out) {
-  byte_reader in{bytes};
-  reply all;
-  all.items.swap(out);
-  auto size = all.items.size();
-  if (!read(in, all, 0) || !in.done())
-    all.items.resize(size);
-  all.items.swap(out);
 }
 
 std::optional<reply> decode_reply(std::string_view bytes) {

@@ -72,6 +72,12 @@ struct reply {
   static reply bulk(std::string x) {
     return {kind::bulk, 0, std::move(x), {}};
   }
+  static reply bulk(std::string_view x) {
+    return bulk(std::string{x});
+  }
+  static reply bulk(const char* x) {
+    return bulk(std::string{x});
+  }
   static reply array(std::vector<reply> xs = {}) {
     return {kind::array, 0, {}, std::move(xs)};
   }
@@ -92,8 +98,11 @@ struct reply {
   }
   /// With 17 significant digits, as in Redis 7.0.
   static reply real(double x);
+  static bool has_items(kind x) {
+    return x >= kind::array && x <= kind::push;
+  }
   bool has_items() const {
-    return what >= kind::array && what <= kind::push;
+    return has_items(what);
   }
   bool is_error() const {
     return what == kind::error;
@@ -123,8 +132,6 @@ void append_array_header(size_t count, std::string& out);
 /// The encoding of an array, from the concatenated encodings of its items.
 std::string encode_array(size_t count, std::string_view items);
 std::optional<reply> decode_reply(std::string_view bytes);
-/// Adds the items of an encoded array to `out`, or none if it is malformed.
-void decode_items(std::string_view bytes, std::vector<reply>& out);
 
 /// A command and its arguments, between nodes.
 std::string encode(const std::vector<std::string>& arguments);

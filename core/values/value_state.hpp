@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/values/collection_access.hpp"
+#include "covey/core/values/command_line.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +13,8 @@
 #include <vector>
 
 namespace covey::core {
+
+class reply_sink;
 
 /// What a key has, and what a command makes of it.
 struct value_state {
@@ -66,9 +69,11 @@ struct command_context {
 
 struct command_call {
   /// The name, the key, and what follows.
-  const std::vector<std::string>& arguments;
+  command_line arguments;
   value_state& state;
   const command_context& context;
+  /// For `reply_items`. May be null.
+  reply_sink* sink = nullptr;
 };
 
 } // namespace covey::core

@@ -9,7 +9,7 @@
 
 namespace covey::network {
 
-std::string sha1(const std::string& text) {
+std::string sha1(std::string_view text) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> bytes{};
   EVP_Digest(text.data(), text.size(), bytes.data(), nullptr, EVP_sha1(),
              nullptr);

@@ -4,11 +4,12 @@
 
 #include <cstdio>
 #include <string>
+#include <string_view>
 
 namespace covey::network {
 
 /// Returns lowercase hexadecimal digits.
-std::string sha1(const std::string& text);
+std::string sha1(std::string_view text);
 
 /// The MD5 (16 bytes) and SHA-256 (32 bytes) of the rest of the file, for an
 /// upload. The MD5 is empty if the system forbids that algorithm.

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/client_directory.hpp"
 
 #include <algorithm>

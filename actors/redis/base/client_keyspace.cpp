@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/client_keyspace.hpp"
 
 #include "covey/core/cluster/ring/stale_reads.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/known_subscribers.hpp"
 
 namespace covey::redis {

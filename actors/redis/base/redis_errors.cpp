@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/redis_errors.hpp"
 
 namespace covey::redis {

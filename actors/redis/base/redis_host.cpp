@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/base/redis_host.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/redis_request.hpp"
 
 #include "covey/core/redis/arguments.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/base/script_form.hpp"
 
 #include "covey/core/redis/arguments.hpp"
@@ -34,7 +33,7 @@ std::string_view script_form::procedure_name() const {
   return script_procedures[static_cast<size_t>(may) * 2 + (is_named ? 1 : 0)];
 }
 
-const char* key_count_error(const std::vector<std::string>& arguments) {
+const char* key_count_error(const core::command_line& arguments) {
   auto keys = core::to_integer(arguments[2]);
   return !keys       ? core::not_an_integer
          : *keys < 0 ? "ERR Number of keys can't be negative"

@@ -27,7 +27,7 @@ struct script_form {
 };
 
 /// The error for the number of keys in a script's command line, or null.
-const char* key_count_error(const std::vector<std::string>& arguments);
+const char* key_count_error(const core::command_line& arguments);
 
 /// The rights of the script's user may follow the SHA-1 in its argument.
 inline std::string_view sha_in(std::string_view argument) {

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/commands/catalog_change.hpp"
 
 #include "covey/actors/ports/availability.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/commands/client_command.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

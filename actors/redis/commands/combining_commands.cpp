@@ -158,7 +158,7 @@ void bitop(redis_call& call) {
 template <core::set_operation How>
 void add_set_operation(command_rows& out, std::string_view name,
                        std::string_view storing_name) {
-  using line = core::on_rows::command_line;
+  using line = core::command_line;
   out.push_back(row{name, -2, flag::read, show<How>, core::all_keys}.with(
     [](core::database& db, const line& x) {
       return core::on_rows::combine(How, db, x);

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/commands/key_counts.hpp"
 
 #include <algorithm>

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/commands/partition_commands.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/commands/pubsub_commands.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"
@@ -28,7 +27,7 @@ constexpr const char* long_pattern
     "shorter pattern";
 
 /// Notifications and lock libraries name a channel after a key.
-bool is_long_channel(const std::string& name) {
+bool is_long_channel(std::string_view name) {
   return name.size() > core::long_key_bytes + max_channel_prefix_bytes;
 }
 
@@ -186,11 +185,10 @@ void publish(redis_call& call, message_publisher& publisher) {
 
 /// The gateway or the script fills in the number of receivers.
 template <bool IsSharded>
-reply publish_after_commit(core::database& db,
-                           const std::vector<std::string>& line) {
+reply publish_after_commit(core::database& db, const core::command_line& line) {
   if (is_long_channel(line[1]))
     return reply::error(long_channel);
-  db.publish({line[1], line[2], IsSharded});
+  db.publish({std::string{line[1]}, std::string{line[2]}, IsSharded});
   return reply::integer(0);
 }
 

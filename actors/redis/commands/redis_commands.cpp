@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/commands/redis_commands.hpp"
 
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/commands/redis_transaction.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"

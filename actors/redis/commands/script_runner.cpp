@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/commands/script_runner.hpp"
 
 #include "covey/actors/redis/base/function_index.hpp"
@@ -35,7 +33,7 @@ constexpr const char* write_in_read_only_script
 
 /// What a script works on in a keyspace that is not linearizable.
 struct one_value {
-  const std::string* key = nullptr;
+  std::optional<std::string_view> key;
   core::value_state& state;
   const core::command_context& context;
 };
@@ -78,7 +76,7 @@ reply call_on_value(one_value& x, std::vector<std::string>& arguments,
     return core::execute_command(*command, {arguments, x.state, x.context});
   if (command->has(flag::per_key) && arguments.size() != 2)
     return reply::error("ERR a command in a script must have exactly one key");
-  if (x.key == nullptr || arguments.size() < 2 || arguments[1] != *x.key)
+  if (!x.key || arguments.size() < 2 || arguments[1] != *x.key)
     return reply::error("ERR Script attempted to access a key that it has not "
                         "declared: "
                         + (arguments.size() > 1 ? arguments[1].substr(0, 128)
@@ -89,7 +87,7 @@ reply call_on_value(one_value& x, std::vector<std::string>& arguments,
 
 /// PUBSUB. A leader knows the numbers of subscribers, but not the channels.
 reply survey_in_script(const core::database& db,
-                       const std::vector<std::string>& line) {
+                       const core::command_line& line) {
   auto part = core::lower(line[1]);
   if (part != "numsub" && part != "shardnumsub")
     return reply::error("ERR a script can use PUBSUB only with NUMSUB and "
@@ -107,9 +105,9 @@ reply survey_in_script(const core::database& db,
   return result;
 }
 
-reply call_on_rows(core::database& db, const std::vector<std::string>& line,
-                   bool reads_only) {
-  const auto* command = redis_commands().find(line.front());
+reply call_on_rows(core::database& db, const core::command_spec* command,
+                   const core::command_line& line, bool reads_only,
+                   core::reply_sink* sink) {
   if (command != nullptr && command->has(flag::about_pubsub)
       && command->accepts_count(line.size()))
     return survey_in_script(db, line);
@@ -128,7 +126,7 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
           || context.split.may_split))
     return reply::error("ERR a script can use this command only in a keyspace "
                         "with one partition that does not allow splits");
-  auto result = core::on_rows::run(*command, db, line);
+  auto result = core::on_rows::run(*command, db, line, sink);
   if (db.status() != core::operation_status::ok)
     return reply::error("ERR " + db.error());
   if (command->has(flag::publishes) && !result.is_error()
@@ -156,32 +154,34 @@ struct script_code {
 };
 
 reply run_code(core::database& db, const core::command_spec& spec,
-               const std::vector<std::string>& arguments,
-               const script_code& code) {
+               const core::command_line& arguments, const script_code& code) {
   reply_limits of_reply;
   // As in Redis, a script without a header is exempt once it has written.
   auto header = code.header;
   db.notes().is_draining
     = header.allows_oom
       || (header.is_library
-          && (arguments.back()[0] & core::function_allows_oom) != 0);
-  auto run = [&db, &of_reply, has_header = header.size != 0,
-              may_flush
-              = script_form::of(spec).may == script_form::rights::may_flush](
-               const std::vector<std::string>& line, bool reads_only) {
-    if (!may_flush && core::lower(line.front()) == "flushdb")
-      return reply::error(
-        "NOPERM FLUSHDB needs the right admin on the keyspace");
-    auto result = call_on_rows(db, line, reads_only);
-    if (db.context().over_quota != nullptr && !has_header && !result.is_error()
-        && redis_commands().find(line.front())->writes)
-      db.notes().is_draining = true;
-    // The executor admits a reply that is as large as the writes.
-    if (const auto& limits = db.context().limits;
-        !db.changes().changes().empty())
-      of_reply = {limits.rows_written, limits.bytes_written};
-    return result;
-  };
+          && (function_flags(arguments) & core::function_allows_oom) != 0);
+  static const auto& commands = redis_commands();
+  static const auto* flush = commands.find("flushdb");
+  auto run =
+    [&db, &of_reply, has_header = header.size != 0,
+     may_flush = script_form::of(spec).may == script_form::rights::may_flush](
+      const core::command_line& line, bool reads_only, core::reply_sink* sink) {
+      const auto* command = commands.find(line.front());
+      if (!may_flush && command == flush)
+        return reply::error(
+          "NOPERM FLUSHDB needs the right admin on the keyspace");
+      auto result = call_on_rows(db, command, line, reads_only, sink);
+      if (db.context().over_quota != nullptr && !has_header
+          && !result.is_error() && command->writes)
+        db.notes().is_draining = true;
+      // The executor admits a reply that is as large as the writes.
+      if (const auto& limits = db.context().limits;
+          !db.changes().changes().empty())
+        of_reply = {limits.rows_written, limits.bytes_written};
+      return result;
+    };
   auto* meter = db.context().meter;
   if (meter != nullptr)
     meter->begin_script();
@@ -223,19 +223,18 @@ std::shared_ptr<const function_index> stored_functions(core::database& db) {
 
 /// The call may have waited since its port chose the library `sent`.
 reply run_current_function(core::database& db, const core::command_spec& spec,
-                           const std::vector<std::string>& arguments,
+                           const core::command_line& arguments,
                            const script_code& sent) {
   auto functions = stored_functions(db);
-  const auto* found
-    = functions != nullptr
-        ? functions->find(std::string_view{arguments.back()}.substr(1))
-        : nullptr;
+  const auto* found = functions != nullptr
+                        ? functions->find(arguments.back().substr(1))
+                        : nullptr;
   if (found == nullptr)
     return reply::error(no_such_function);
   const auto& library = *found->library;
   if (library.sha == sent.sha)
     return run_code(db, spec, arguments, sent);
-  auto line = arguments;
+  auto line = arguments.copy();
   line.back() = function_argument(*found->function, true);
   return run_code(
     db, spec, line,
@@ -250,11 +249,14 @@ reply run_script(const core::command_spec& spec,
   if (arguments.size() < 3 || key_count_error(arguments) != nullptr
       || *core::to_integer(arguments[2]) > 1)
     return reply::error("ERR a script can declare at most one key");
-  one_value target{arguments[2] == "1" ? &arguments[3] : nullptr, call.state,
-                   call.context};
+  one_value target{arguments[2] == "1" ? std::optional{arguments[3]}
+                                       : std::nullopt,
+                   call.state, call.context};
   auto before = call.state;
-  auto run = [&target](std::vector<std::string>& line, bool reads_only) {
-    return call_on_value(target, line, reads_only);
+  auto run = [&target](const core::command_line& line, bool reads_only,
+                       core::reply_sink*) {
+    auto copy = line.copy();
+    return call_on_value(target, copy, reads_only);
   };
   auto outcome
     = run_lua({redis_commands(), arguments, !spec.writes, value_script_limits,
@@ -268,7 +270,7 @@ reply run_script(const core::command_spec& spec,
 }
 
 reply run_script_on_rows(core::database& db,
-                         const std::vector<std::string>& arguments) {
+                         const core::command_line& arguments) {
   if (const auto* error = key_count_error(arguments))
     return reply::error(error);
   const auto& spec = *redis_commands().find(arguments.front());
@@ -289,7 +291,7 @@ reply run_script_on_rows(core::database& db,
                    sha, *source};
   auto is_local_function
     = code.header.is_library && arguments.size() > 3
-      && (arguments.back()[0] & core::function_is_local) != 0;
+      && (function_flags(arguments) & core::function_is_local) != 0;
   return is_local_function && core::function_store::serves_catalog(db)
            ? run_current_function(db, spec, arguments, code)
            : run_code(db, spec, arguments, code);

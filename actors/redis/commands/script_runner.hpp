@@ -19,6 +19,6 @@ core::reply run_script(const core::command_spec& spec,
 /// partition. The database fails if it exceeds a limit, or if only its SHA-1
 /// has arrived and this thread has not compiled it.
 core::reply run_script_on_rows(core::database& db,
-                               const std::vector<std::string>& arguments);
+                               const core::command_line& arguments);
 
 } // namespace covey::redis

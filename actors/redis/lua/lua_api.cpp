@@ -1,6 +1,8 @@
 #include "covey/actors/redis/lua/lua_api.hpp"
 
 #include "covey/actors/redis/lua/lua_functions.hpp"
+#include "covey/actors/redis/lua/lua_sandbox.hpp"
+#include "covey/actors/redis/lua/lua_sink.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -15,8 +17,6 @@ namespace {
 using core::reply;
 
 constexpr const char* wrong_arguments = "ERR wrong number or type of arguments";
-/// The next call of a script reuses the memory of an argument up to this size.
-constexpr size_t max_reused_argument_bytes = 256;
 
 script_client& client_of(lua_State* lua) {
   return *static_cast<script_client*>(lua_touserdata(lua, lua_upvalueindex(1)));
@@ -27,22 +27,30 @@ int raise(lua_State* lua, const char* text) {
   return lua_error(lua);
 }
 
-/// Copies the arguments as a client would send them. Returns an error or null.
-const char* read_line(lua_State* lua, std::vector<std::string>& out) {
-  auto count = lua_gettop(lua);
-  out.resize(static_cast<size_t>(count));
-  for (int i = 1; i <= count; ++i) {
-    auto type = lua_type(lua, i);
-    if (type != LUA_TNUMBER && type != LUA_TSTRING)
-      return "ERR Lua redis lib command arguments must be strings or integers";
-    auto& argument = out[static_cast<size_t>(i) - 1];
-    if (argument.capacity() > max_reused_argument_bytes)
-      std::string{}.swap(argument);
-    // Lua would round a number to 14 digits.
+/// Lua would round a number to 14 digits.
+std::string_view number_text(double x, std::array<char, 32>& buffer) {
+  auto text = reply::real(x).text;
+  return {buffer.data(), text.copy(buffer.data(), buffer.size())};
+}
+
+/// Sets `out.line` to the arguments as a client would send them. They are valid
+/// while they are on the stack. Returns an error or null.
+const char* read_line(lua_State* lua, script_client& out) {
+  auto count = static_cast<size_t>(lua_gettop(lua));
+  out.line.clear();
+  if (out.numbers.size() < count)
+    out.numbers.resize(count);
+  for (size_t i = 0; i < count; ++i) {
+    auto index = static_cast<int>(i) + 1;
+    auto type = lua_type(lua, index);
+    size_t size = 0;
     if (type == LUA_TNUMBER)
-      argument = reply::real(lua_tonumber(lua, i)).text;
+      out.line.push_back(number_text(lua_tonumber(lua, index), out.numbers[i]));
+    else if (const auto* text
+             = type == LUA_TSTRING ? lua_tolstring(lua, index, &size) : nullptr)
+      out.line.emplace_back(text, size);
     else
-      argument = string_argument(lua, i);
+      return "ERR Lua redis lib command arguments must be strings or integers";
   }
   return count > 0
            ? nullptr
@@ -54,11 +62,22 @@ int try_command(lua_State* lua) {
   auto& x = client_of(lua);
   if (x.run == nullptr)
     return luaL_error(lua, "a library cannot run commands while it is loaded");
-  const auto* error = read_line(lua, x.line);
-  x.answer
-    = error != nullptr ? reply::error(error) : (*x.run)(x.line, x.reads_only);
-  lua_settop(lua, 0);
-  push(lua, x.answer, x.protocol);
+  if (const auto* error = read_line(lua, x)) {
+    x.answer = reply::error(error);
+  } else {
+    // The tables of a sink, and a reply within them.
+    constexpr int sink_slots = 16;
+    luaL_checkstack(lua, sink_slots, "the command has too many arguments");
+    lua_sink sink{lua};
+    lua_sandbox::of(lua).run_without_failed_allocations([&] {
+      x.answer
+        = (*x.run)(x.line, x.reads_only, x.protocol == 2 ? &sink : nullptr);
+    });
+  }
+  if (!core::is_written(x.answer)) {
+    lua_settop(lua, 0);
+    push(lua, x.answer, x.protocol);
+  }
   return 1;
 }
 
@@ -69,8 +88,8 @@ int call_or_raise(lua_State* lua) {
 }
 
 int acl_check_cmd(lua_State* lua) {
-  auto& line = client_of(lua).line;
-  if (const auto* error = read_line(lua, line))
+  const auto& line = client_of(lua).line;
+  if (const auto* error = read_line(lua, client_of(lua)))
     return raise(lua, error);
   const auto* commands = client_of(lua).commands;
   const auto* spec

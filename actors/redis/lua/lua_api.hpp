@@ -4,7 +4,9 @@
 
 #include "covey/core/redis/command_catalog.hpp"
 #include "covey/core/values/reply.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
+#include <array>
 #include <functional>
 #include <lua.hpp>
 #include <string>
@@ -12,10 +14,10 @@
 
 namespace covey::redis {
 
-/// Runs a command line of a script, which it may change. `reads_only` forbids
-/// write commands.
-using script_command_runner
-  = std::function<core::reply(std::vector<std::string>& line, bool reads_only)>;
+/// Runs a command line of a script. `reads_only` forbids write commands. With
+/// a sink, the result may be a `written_reply`.
+using script_command_runner = std::function<core::reply(
+  const core::command_line& line, bool reads_only, core::reply_sink* sink)>;
 
 /// The running script's connection to the data.
 struct script_client {
@@ -28,7 +30,9 @@ struct script_client {
   int protocol = 2;
   /// Of the current redis.call. A Lua error would skip the destructors of local
   /// variables.
-  std::vector<std::string> line{};
+  std::vector<std::string_view> line{};
+  /// The texts of its numbers.
+  std::vector<std::array<char, 32>> numbers{};
   core::reply answer{};
 };
 

@@ -17,7 +17,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <unordered_map>
 
 namespace covey::redis {
 
@@ -50,7 +49,7 @@ std::string shared_limit_advice() {
                + " MB, so retry later or raise its memory limit";
 }
 
-void push_arguments(lua_State* lua, const std::vector<std::string>& line,
+void push_arguments(lua_State* lua, const core::command_line& line,
                     size_t first, size_t last) {
   lua_createtable(lua, static_cast<int>(last - first), 0);
   for (auto i = first; i < last; ++i) {
@@ -107,7 +106,7 @@ public:
   /// False if there is no memory.
   bool open();
   /// Null, with the reason in `error`, if the source does not compile.
-  const script* compile(const std::string& source, size_t max_bytes,
+  const script* compile(std::string_view source, size_t max_bytes,
                         std::string& error);
   const script* find_by_hash(std::string_view sha) const {
     auto i = by_hash_.find(sha);
@@ -162,7 +161,7 @@ private:
   int call_frame_ = LUA_NOREF;
   lua_Debug error_position_{};
   /// Those that have arrived without their SHA-1, by source.
-  std::unordered_map<std::string, script> scripts_;
+  std::map<std::string, script, std::less<>> scripts_;
   std::map<std::string, script, std::less<>> by_hash_;
   size_t source_bytes_ = 0;
   bool has_run_out_of_memory_ = false;
@@ -187,7 +186,7 @@ bool interpreter::open() {
   return lua_ != nullptr && protect(open_libraries) == 0;
 }
 
-const interpreter::script* interpreter::compile(const std::string& source,
+const interpreter::script* interpreter::compile(std::string_view source,
                                                 size_t max_bytes,
                                                 std::string& error) {
   sandbox_.limit(max_load_us, max_bytes);
@@ -347,9 +346,10 @@ script_outcome interpreter::run(const script_request& request) {
                     : compile_by_hash(request, error);
   if (x == nullptr)
     return {reply::error(std::move(error))};
-  auto no_writes = x->header.is_library
-                     ? (request.line.back()[0] & core::function_no_writes) != 0
-                     : x->header.no_writes;
+  auto no_writes
+    = x->header.is_library
+        ? (core::function_flags(request.line) & core::function_no_writes) != 0
+        : x->header.no_writes;
   if (request.reads_only && x->header.size > 0 && !no_writes)
     return {reply::error(
       "ERR Can not execute a script with write flag using *_ro command.")};

@@ -27,7 +27,7 @@ struct script_request {
   const core::command_catalog& commands;
   /// The command name, the source, a valid number of keys, the keys and the
   /// arguments.
-  const std::vector<std::string>& line;
+  core::command_line line;
   /// EVAL_RO.
   bool reads_only;
   script_limits limits;

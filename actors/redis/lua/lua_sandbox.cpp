@@ -155,7 +155,13 @@ bool lua_sandbox::has_room(size_t before, size_t size) const {
 }
 
 bool lua_sandbox::admit(size_t before, size_t size) {
-  if (!has_room(before, size) || must_stop()) {
+  // Small blocks come with little work, so they share a look at the clock.
+  constexpr size_t max_unchecked_bytes = 4 << 10;
+  unchecked_bytes_ += size + block_overhead_bytes;
+  auto is_due
+    = unchecked_bytes_ > max_unchecked_bytes || stopped_ != stop_reason::none;
+  unchecked_bytes_ = is_due ? 0 : unchecked_bytes_;
+  if (!has_room(before, size) || (is_due && must_stop())) {
     if (!input_)
       return false;
     stop(stop_reason::memory);

@@ -65,6 +65,16 @@ public:
   /// still succeed, but the script is stopped and `input` is overwritten with
   /// zeros, so that a parser finds the end of its text.
   int call_without_failed_allocations(std::string_view input);
+  /// The same for C++ code that creates Lua values. Raises an error afterwards
+  /// if the script has been stopped.
+  template <class F>
+  void run_without_failed_allocations(F f) {
+    input_ = std::string_view{};
+    f();
+    input_.reset();
+    if (stopped_ != stop_reason::none)
+      check_time();
+  }
 
   stop_reason stopped() const {
     return stopped_;
@@ -90,6 +100,7 @@ private:
 
   size_t bytes_ = 0;
   size_t bytes_at_start_ = 0;
+  size_t unchecked_bytes_ = 0;
   size_t max_added_bytes_ = 0;
   script_share share_;
   /// An upper bound on the length of any string.

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/blocked_clients.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

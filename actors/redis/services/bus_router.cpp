@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/bus_router.hpp"
 
 #include <algorithm>

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/client_queries.hpp"
 
 #include "covey/actors/redis/services/blocking_commands.hpp"

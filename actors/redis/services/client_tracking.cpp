@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/client_tracking.hpp"
 
 #include "covey/actors/ports/availability.hpp"

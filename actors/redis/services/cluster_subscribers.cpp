@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/cluster_subscribers.hpp"
 
 namespace covey::redis {

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/cluster_surveys.hpp"
 
 namespace covey::redis {

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/command_feed.hpp"
 
 namespace covey::redis {

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/failover_watch.hpp"
 
 #include "covey/actors/ports/availability.hpp"

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/function_cache.hpp"
 
 #include "covey/actors/ports/availability.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/key_notifications.hpp"
 
 #include "covey/actors/redis/base/client_keyspace.hpp"

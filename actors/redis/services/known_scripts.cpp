@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/known_scripts.hpp"
 
 #include <utility>

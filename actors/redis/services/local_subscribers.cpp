@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/local_subscribers.hpp"
 
 #include "covey/core/redis/glob.hpp"

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/message_publisher.hpp"
 
 namespace covey::redis {

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/port_monitor.hpp"
 
 #include "covey/actors/redis/base/redis_request.hpp"

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/script_calls.hpp"
 
 #include "covey/actors/redis/base/client_keyspace.hpp"

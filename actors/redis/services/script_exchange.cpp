@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/services/script_exchange.hpp"
 
 #include "covey/actors/redis/services/cluster_surveys.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/slot_redirects.hpp"
 
 #include "covey/actors/ports/availability.hpp"

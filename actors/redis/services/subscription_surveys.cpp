@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/subscription_surveys.hpp"
 
 #include "covey/actors/redis/services/local_subscribers.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/services/tracking_redirects.hpp"
 
 #include "covey/actors/redis/services/cluster_surveys.hpp"

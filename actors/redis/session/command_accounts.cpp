@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/command_accounts.hpp"
 
 #include <algorithm>

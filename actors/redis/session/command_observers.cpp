@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/command_observers.hpp"
 
 namespace covey::redis {

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/session/command_order.hpp"
 
 #include "covey/actors/redis/session/spanning_commands.hpp"

@@ -1,5 +1,3 @@
-
-
 #include "covey/actors/redis/session/command_outcomes.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

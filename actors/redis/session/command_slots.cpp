@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/command_slots.hpp"
 
 #include "covey/core/redis/resp_writer.hpp"
@@ -39,9 +38,19 @@ void running_command::finish(core::reply&& x) {
 
 void running_command::finish_with_text(core::reply::kind what,
                                        std::string_view text) {
-  static const auto bulk = core::reply::bulk({});
+  static const auto bulk = core::reply::bulk("");
   static const auto status = core::reply::status({});
-  end(what == bulk.what ? bulk : status, text);
+  end(what == bulk.what ? bulk : status, {reply_bytes::form::text, text});
+}
+
+void running_command::finish_with_items(size_t count,
+                                        std::string_view encoded) {
+  // The statistics count each item of such a reply.
+  if (count == 0 || started.spec->has(flag::array_reply))
+    return pending_call::finish_with_items(count, encoded);
+  static const auto some_items = core::reply::array({{}});
+  host.slicer().note_long_step();
+  end(some_items, {reply_bytes::form::encoded, encoded});
 }
 
 void running_command::before_change() {
@@ -49,15 +58,15 @@ void running_command::before_change() {
   saved_key.assign(key.substr(0, max_reused_line_bytes));
 }
 
-void running_command::end(const core::reply& x,
-                          std::optional<std::string_view> text) {
-  auto error = check_reply_size(host, *started.spec,
-                                text ? text->size() + 3 : min_reply_bytes(x));
+void running_command::end(const core::reply& x, reply_bytes body) {
+  auto has_body = body.what != reply_bytes::form::none;
+  auto error = check_reply_size(
+    host, *started.spec, has_body ? body.bytes.size() + 3 : min_reply_bytes(x));
   const auto& result = error ? *error : x;
   if (error)
-    text.reset();
+    body = {};
   // Any other command may have worked for long in the current handler.
-  auto has_run_elsewhere = is_call && (has_leader || text);
+  auto has_run_elsewhere = is_call && (has_leader || has_body);
   auto now_us = host.now_us();
   // The time slicer reads the clock after each long step, so the time since the
   // last reading is this command's.
@@ -72,7 +81,7 @@ void running_command::end(const core::reply& x,
     host.slicer().note_long_step();
   outcomes.count(started, result, now_us);
   if (auto alive = session.lock())
-    owner->end_command(*this, result, text, now_us);
+    owner->end_command(*this, result, body, now_us);
   else
     slots.release(*this);
 }

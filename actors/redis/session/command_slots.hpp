@@ -13,6 +13,15 @@
 
 namespace covey::redis {
 
+/// The bytes of a reply, which are written without a copy in between.
+struct reply_bytes {
+  enum class form : uint8_t { none, text, encoded };
+
+  /// Unless it is `none`, the reply beside this object is only for accounts.
+  form what = form::none;
+  std::string_view bytes{};
+};
+
 struct running_command;
 class command_slots;
 
@@ -22,8 +31,7 @@ public:
   virtual ~command_owner() = default;
   /// Releases the command's slot, and sends the reply.
   virtual void end_command(running_command& command, const core::reply& x,
-                           std::optional<std::string_view> text,
-                           uint64_t now_us)
+                           reply_bytes body, uint64_t now_us)
     = 0;
 };
 
@@ -36,10 +44,11 @@ struct running_command final : pending_call, core::pool_slot {
 
   void finish(core::reply&& x) override;
   void finish_with_text(core::reply::kind what, std::string_view text) override;
+  void finish_with_items(size_t count, std::string_view encoded) override;
   void before_change() override;
   /// Counts the command, even if its session has ended, releases the slot, and
-  /// sends the reply. `text`, if any, stands for that of `x`.
-  void end(const core::reply& x, std::optional<std::string_view> text = {});
+  /// sends the reply.
+  void end(const core::reply& x, reply_bytes body = {});
 
   redis_host& host;
   command_slots& slots;

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/per_key_calls.hpp"
 
 #include "covey/actors/ports/availability.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/redis_call.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/redis_session.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"
@@ -284,8 +283,7 @@ void redis_session::run(redis_request& request, running_command& command) {
 }
 
 void redis_session::end_command(running_command& command, const reply& x,
-                                std::optional<std::string_view> text,
-                                uint64_t now_us) {
+                                reply_bytes body, uint64_t now_us) {
   auto number = command.number;
   state_->answered_us = now_us;
   // A queued command counts as a part of its EXEC.
@@ -305,23 +303,24 @@ void redis_session::end_command(running_command& command, const reply& x,
   worker_.slots.release(command);
   if (!is_early)
     return is_muted ? finish(number, no_reply(), {}, earlier)
-                    : finish(number, x, text, earlier);
+                    : finish(number, x, body, earlier);
   if (x.is_error())
     ++activity().failed;
   if (!is_muted && !is_no_reply(x))
     write_reply(x, state_->client.protocol, early_replies_);
 }
 
-void redis_session::finish(uint64_t number, const reply& x,
-                           std::optional<std::string_view> text,
+void redis_session::finish(uint64_t number, const reply& x, reply_bytes body,
                            std::string_view earlier) {
   if (x.is_error())
     ++activity().failed;
   complete(number, [&](std::string& out) {
     if (!earlier.empty())
       out += earlier;
-    if (text)
-      write_text(x.what, *text, out);
+    if (body.what == reply_bytes::form::text)
+      write_text(x.what, body.bytes, out);
+    else if (body.what == reply_bytes::form::encoded)
+      core::write_encoded(body.bytes, state_->client.protocol, out);
     else if (!is_no_reply(x))
       write_reply(x, state_->client.protocol, out);
   });

@@ -105,10 +105,9 @@ private:
   void start(command_claim& claim, reply_queue& replies);
   void run(redis_request& request, running_command& command);
   void end_command(running_command& command, const core::reply& x,
-                   std::optional<std::string_view> text,
-                   uint64_t now_us) override;
-  void finish(uint64_t number, const core::reply& x,
-              std::optional<std::string_view> text, std::string_view earlier);
+                   reply_bytes body, uint64_t now_us) override;
+  void finish(uint64_t number, const core::reply& x, reply_bytes body,
+              std::string_view earlier);
 
   const services& worker_;
   redis_host& host_ = worker_.host;

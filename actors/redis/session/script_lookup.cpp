@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/script_lookup.hpp"
 
 #include "covey/actors/redis/services/script_exchange.hpp"

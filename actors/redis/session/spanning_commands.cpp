@@ -1,4 +1,3 @@
-
 #include "covey/actors/redis/session/spanning_commands.hpp"
 
 #include "covey/actors/redis/base/redis_errors.hpp"

@@ -352,6 +352,8 @@ public:
 
   /// While this is set, the `private_key` stands for its substitute.
   bool hides_private_key = false;
+  /// For the `reply_items` of the running command. May be null.
+  reply_sink* sink = nullptr;
 
 private:
   /// Empty, with a failure, if the key is of another partition.

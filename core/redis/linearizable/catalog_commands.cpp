@@ -24,7 +24,7 @@ private:
   bool was_hidden_;
 };
 
-reply read_catalog(database& db, const std::vector<std::string>& line) {
+reply read_catalog(database& db, const command_line& line) {
   private_access access{db};
   std::string_view value;
   db.find(line[1], value);
@@ -32,7 +32,7 @@ reply read_catalog(database& db, const std::vector<std::string>& line) {
                                       : reply::bulk(std::string{value});
 }
 
-reply write_catalog(database& db, const std::vector<std::string>& line) {
+reply write_catalog(database& db, const command_line& line) {
   private_access access{db};
   std::string_view value;
   auto old = db.find(line[1], value);
@@ -42,7 +42,7 @@ reply write_catalog(database& db, const std::vector<std::string>& line) {
     db.admit_value(line[3].size());
   // The keyspace's default TTL does not apply.
   if (!line[3].empty())
-    db.store(line[1], {value_kind::string, {}, 0, line[3]}, old);
+    db.store(line[1], {value_kind::string, {}, 0, std::string{line[3]}}, old);
   else if (old)
     db.remove(line[1], *old);
   return reply::integer(1);

@@ -59,8 +59,7 @@ uint64_t estimated_bytes(database& db, const key_head& head, size_t samples) {
 
 } // namespace
 
-reply parse_restore_options(const on_rows::command_line& line,
-                            restore_options& out) {
+reply parse_restore_options(const command_line& line, restore_options& out) {
   constexpr int64_t max_frequency = 255;
   // IDLETIME or FREQ. Both serve eviction, so they are only checked.
   std::string hint;
@@ -85,7 +84,7 @@ reply parse_restore_options(const on_rows::command_line& line,
   return {};
 }
 
-reply parse_restored_value(const on_rows::command_line& line,
+reply parse_restored_value(const command_line& line,
                            const restore_options& options, uint64_t now_ms,
                            restored_value& out) {
   auto ttl = to_integer(line[2]);
@@ -112,9 +111,10 @@ reply parse_restored_value(const on_rows::command_line& line,
   }
 }
 
-reply parse_memory_usage(const on_rows::command_line& line, size_t& samples) {
+reply parse_memory_usage(const command_line& line, size_t& samples) {
   if (lower(line[1]) != "usage")
-    return reply::error("ERR unknown subcommand '" + line[1].substr(0, 128)
+    return reply::error("ERR unknown subcommand '"
+                        + std::string{line[1].substr(0, 128)}
                         + "'. Only MEMORY USAGE is supported.");
   if (line.size() < 3)
     return wrong_arity("memory|usage");

@@ -22,14 +22,13 @@ struct restored_value {
 };
 
 // These return an error, or nil.
-reply parse_restore_options(const on_rows::command_line& line,
-                            restore_options& out);
+reply parse_restore_options(const command_line& line, restore_options& out);
 /// Reads the TTL and the payload.
-reply parse_restored_value(const on_rows::command_line& line,
+reply parse_restored_value(const command_line& line,
                            const restore_options& options, uint64_t now_ms,
                            restored_value& out);
 /// Sets `samples` if the line has that option.
-reply parse_memory_usage(const on_rows::command_line& line, size_t& samples);
+reply parse_memory_usage(const command_line& line, size_t& samples);
 
 namespace on_rows {
 

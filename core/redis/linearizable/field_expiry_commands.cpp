@@ -15,8 +15,6 @@ namespace covey::core::expiring_fields {
 
 namespace {
 
-using on_rows::command_line;
-
 constexpr const char* wrong_field_count
   = "ERR numfields should be greater than 0 and match the provided number of "
     "fields";
@@ -62,7 +60,7 @@ struct given_time {
 
   /// `unit` is "ex", "px", "exat" or "pxat". Returns an error, or nil.
   reply read(const database& db, const command_line& line,
-             std::string_view unit, const std::string& text) {
+             std::string_view unit, std::string_view text) {
     auto number = to_integer(text);
     if (!number)
       return reply::error(not_an_integer);
@@ -141,13 +139,12 @@ public:
   std::string_view events;
 
 private:
-  edited_hash(database& db, const std::string& key,
-              std::optional<key_head> head)
+  edited_hash(database& db, std::string_view key, std::optional<key_head> head)
     : fields(db, head && head->kind == value_kind::hash ? head : std::nullopt),
       db_(db), key_(key), head_(std::move(head)) {}
 
   database& db_;
-  const std::string& key_;
+  std::string_view key_;
   std::optional<key_head> head_;
 };
 
@@ -188,7 +185,7 @@ reply expire_in(std::string_view unit, database& db, const command_line& line) {
     return error;
   return for_each_field(
     db, line, list,
-    [&](edited_hash& hash, const std::string& field, const found_value& old) {
+    [&](edited_hash& hash, std::string_view field, const found_value& old) {
       auto end_ms = hash.end_of(time);
       return reply::integer(
         !old ? no_such_field
@@ -217,7 +214,7 @@ reply httl(database& db, const command_line& line) {
     return reply::error(error == wrong_field_count ? syntax_error : error);
   return for_each_field(
     db, line, list,
-    [](edited_hash& hash, const std::string&, const found_value& x) {
+    [](edited_hash& hash, std::string_view, const found_value& x) {
       if (!x || x->expires_at_ms == 0)
         return reply::integer(x ? has_no_expiry : no_such_field);
       auto ms = x->expires_at_ms;
@@ -234,7 +231,7 @@ reply hpersist(database& db, const command_line& line) {
     return reply::error(error);
   return for_each_field(
     db, line, list,
-    [](edited_hash& hash, const std::string& field, const found_value& old) {
+    [](edited_hash& hash, std::string_view field, const found_value& old) {
       return reply::integer(old ? hash.set_expiry(field, *old, 0)
                                 : no_such_field);
     });
@@ -246,7 +243,7 @@ reply hgetdel(database& db, const command_line& line) {
     return reply::error(error);
   return for_each_field(
     db, line, list,
-    [](edited_hash& hash, const std::string& field, const found_value& old) {
+    [](edited_hash& hash, std::string_view field, const found_value& old) {
       if (old)
         hash.erase(field);
       return bytes_of(old);
@@ -268,7 +265,7 @@ struct field_options {
   /// Returns an error, or nil.
   reply read(database& db, const command_line& line, const field_list& list,
              bool sets_values) {
-    const std::string* number = nullptr;
+    std::optional<std::string_view> number;
     for (size_t i = 2; i < list.keyword && list.keyword < line.size(); ++i) {
       auto word = lower(line[i]);
       auto is_unit
@@ -283,11 +280,11 @@ struct field_options {
           || (is_unit && ++i == list.keyword))
         return reply::error(syntax_error);
       *group = word;
-      number = is_unit ? &line[i] : number;
+      number = is_unit ? line[i] : number;
     }
     if (const auto* error = list.check(line, sets_values ? 2 : 1))
       return reply::error(error);
-    return number != nullptr ? time.read(db, line, expiry, *number) : reply{};
+    return number ? time.read(db, line, expiry, *number) : reply{};
   }
 };
 
@@ -298,7 +295,7 @@ reply hgetex(database& db, const command_line& line) {
     return error;
   return for_each_field(
     db, line, list,
-    [&](edited_hash& hash, const std::string& field, const found_value& old) {
+    [&](edited_hash& hash, std::string_view field, const found_value& old) {
       if (old && !options.expiry.empty())
         hash.set_expiry(field, *old,
                         options.has_time() ? hash.end_of(options.time) : 0);

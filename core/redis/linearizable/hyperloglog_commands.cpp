@@ -9,8 +9,6 @@ namespace covey::core::sketches {
 
 namespace {
 
-using on_rows::command_line;
-
 /// Merges a key's value, if it has one, into `out`. Returns an error, or nil.
 reply merge_head(const std::optional<key_head>& head, hyperloglog& out) {
   if (!head)

@@ -27,7 +27,7 @@ reply parse_multi_pop(const command_line& line, size_t first,
     return reply::error(syntax_error);
   out.from_front = end == ends.first;
   for (auto i = first + 1; i < end_at; ++i)
-    out.keys.push_back(line[i]);
+    out.keys.emplace_back(line[i]);
   auto options = line.size() - end_at - 1;
   if (options >= 2 && lower(line[end_at + 1]) == "count") {
     auto count = to_integer(line[end_at + 2]).value_or(0);

@@ -12,6 +12,7 @@
 #include "covey/core/redis/linearizable/string_part_commands.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/scan_options.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 #include <cmath>
 
@@ -35,7 +36,8 @@ reply run_on_collection(const command_spec& spec, database& db,
                         const command_line& line) {
   auto head = db.find(line[1]);
   auto state = state_of(head);
-  command_call call{line, state, db.next_command_context()};
+  auto context = db.next_command_context();
+  command_call call{line, state, context, db.sink};
   if (spec.of == value_kind::hash && (!head || head->kind == spec.of)) {
     hash_fields fields{db, head};
     state.elements = &fields;
@@ -101,6 +103,20 @@ reply move_key(database& db, const command_line& line, bool replaces) {
   return replaces ? reply::ok() : reply::integer(1);
 }
 
+/// GET, without a copy of the value.
+template <class Sink>
+reply get_string(database& db, std::string_view key, Sink& sink) {
+  std::string_view value;
+  auto head = db.find(key, value);
+  if (!head || head->kind != value_kind::string)
+    return head ? reply::error(wrong_kind) : reply{};
+  if (head->has_pieces())
+    sink.add_bulk(string_pieces{db, *head}.read(0, head->size));
+  else
+    sink.add_bulk(value);
+  return written_reply();
+}
+
 reply run_valid(const command_spec& spec, database& db,
                 const command_line& line) {
   if (spec.on_rows != nullptr)
@@ -109,6 +125,8 @@ reply run_valid(const command_spec& spec, database& db,
     db.store_string(line[1], line[2], db.default_expiry_ms());
     return reply::ok();
   }
+  if (spec.has(command_flag::plain_get) && db.sink != nullptr)
+    return get_string(db, line[1], *db.sink);
   if (spec.has(command_flag::per_key) && line.size() > 2) {
     int64_t total = 0;
     for (size_t i = 1; i < line.size(); ++i)
@@ -124,7 +142,8 @@ reply run_valid(const command_spec& spec, database& db,
 }
 
 reply run_counted(const command_spec& spec, database& db,
-                  const command_line& line, size_t max_reply_bytes) {
+                  const command_line& line, reply_sink* sink,
+                  size_t max_reply_bytes) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
   db.reads() = {{}, {}, max_reply_bytes};
@@ -132,7 +151,9 @@ reply run_counted(const command_spec& spec, database& db,
     db.notes().command = spec.name;
   auto& changes = db.notes().changes.items();
   auto first = changes.size();
+  auto* outer = std::exchange(db.sink, sink);
   auto result = run_valid(spec, db, line);
+  db.sink = outer;
   if (changes.size() > first && !spec.has(command_flag::script))
     label_changes(changes, first, spec, line, result);
   return result;
@@ -147,33 +168,35 @@ size_t reply_limit_of(database& db) {
 
 } // namespace
 
-reply run(const command_spec& spec, database& db, const command_line& line) {
-  return run_counted(spec, db, line, SIZE_MAX);
+reply run(const command_spec& spec, database& db, const command_line& line,
+          reply_sink* sink) {
+  return run_counted(spec, db, line, sink, SIZE_MAX);
 }
 
 void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out) {
-  if (!spec.has(command_flag::plain_get) || line.size() != 2) {
-    auto result = run_counted(
-      spec, db, line,
-      spec.has(command_flag::returns_reads) ? reply_limit_of(db) : SIZE_MAX);
-    // The reply of a failed operation is dropped, and may be large.
-    if (result.has_items() && db.status() != operation_status::ok)
-      result = reply::array();
-    return append_encoded(result, out);
+  auto start = out.size();
+  encoding_sink sink{out};
+  if (spec.has(command_flag::plain_get) && line.size() == 2) {
+    db.reads() = {};
+    if (auto result = get_string(db, line[1], sink); !is_written(result))
+      sink.add(result);
+    return;
   }
-  std::string_view value;
-  db.reads() = {};
-  auto head = db.find(line[1], value);
-  if (head && head->has_pieces())
-    append_bulk(string_pieces{db, *head}.read(0, head->size), out);
-  else if (head && head->kind == value_kind::string)
-    append_bulk(value, out);
-  else
-    append_encoded(head ? reply::error(wrong_kind) : reply{}, out);
+  auto result = run_counted(
+    spec, db, line, &sink,
+    spec.has(command_flag::returns_reads) ? reply_limit_of(db) : SIZE_MAX);
+  auto has_failed = db.status() != operation_status::ok;
+  if (is_written(result) && !has_failed)
+    return;
+  out.resize(start);
+  // The reply of a failed operation is dropped, and may be large.
+  sink.add(has_failed && (result.has_items() || is_written(result))
+             ? reply::array()
+             : std::move(result));
 }
 
-reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
+reply parse_timeout(std::string_view text, uint64_t& timeout_ms) {
   auto seconds = to_real(text);
   if (!seconds)
     return reply::error("ERR timeout is not a float or out of range");
@@ -187,12 +210,15 @@ reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
 }
 
 reply mget(database& db, const command_line& line) {
-  std::vector<reply> values(line.size() - 1);
-  for (size_t i = 1; i < line.size(); ++i)
-    if (auto head = db.find(line[i]); head && head->kind == value_kind::string
-                                      && hold_element(db, head->value.size()))
-      values[i - 1] = reply::bulk(std::move(head->value));
-  return reply::array(std::move(values));
+  reply_items values{db.sink, reply::kind::array, line.size() - 1};
+  for (size_t i = 1; i < line.size(); ++i) {
+    auto head = db.find(line[i]);
+    auto is_string = head && head->kind == value_kind::string
+                     && hold_element(db, head->value.size());
+    values.add_optional(is_string ? std::optional<std::string_view>{head->value}
+                                  : std::nullopt);
+  }
+  return values.finish();
 }
 
 reply mset(database& db, const command_line& line) {

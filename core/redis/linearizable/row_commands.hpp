@@ -9,12 +9,11 @@
 /// The handlers take a command line whose arity has been checked.
 namespace covey::core::on_rows {
 
-using command_line = std::vector<std::string>;
-
 /// Runs a command for which `runs_on_rows` is true, after checking its arity.
-reply run(const command_spec& spec, database& db, const command_line& line);
-/// Appends the encoded reply of `run` to `out`, without a copy of a GET's value
-/// in between.
+/// With a `sink`, the result may be a `written_reply`.
+reply run(const command_spec& spec, database& db, const command_line& line,
+          reply_sink* sink = nullptr);
+/// Appends the encoded reply of `run` to `out`.
 void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out);
 /// The commands that only linearizable keyspaces have.
@@ -22,7 +21,7 @@ const command_table& linearizable_commands();
 
 /// Reads the timeout of BLPOP and similar commands, which is in seconds.
 /// Returns an error, or nil.
-reply parse_timeout(const std::string& text, uint64_t& timeout_ms);
+reply parse_timeout(std::string_view text, uint64_t& timeout_ms);
 
 reply mget(database& db, const command_line& line);
 reply mset(database& db, const command_line& line);

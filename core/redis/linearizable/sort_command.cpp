@@ -17,8 +17,6 @@ namespace covey::core::sorting {
 
 namespace {
 
-using on_rows::command_line;
-
 /// Its views point into the command line.
 struct sort_options {
   bool descends = false;

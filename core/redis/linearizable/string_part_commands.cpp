@@ -73,7 +73,7 @@ uint8_t byte_of_bit(string_key& x, uint64_t bit) {
 }
 
 std::optional<reply> write_part(string_key& x, std::optional<uint64_t> offset,
-                                const std::string& bytes) {
+                                std::string_view bytes) {
   if (!offset || bytes.empty() || !x.prepare_write(*offset + bytes.size()))
     return std::nullopt;
   return x.write(*offset, bytes);

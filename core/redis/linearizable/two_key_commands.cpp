@@ -11,8 +11,6 @@ namespace covey::core::two_keys {
 
 namespace {
 
-using on_rows::command_line;
-
 reply smove(database& db, const command_line& line) {
   auto source = db.find(line[1]);
   if (!source)

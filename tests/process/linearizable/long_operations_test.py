@@ -40,24 +40,27 @@ class LongCase(LinearizableCase):
 class ClusterTest(LongCase):
     knobs = {"limits.operation-cpu-ms": 30_000}
 
-    def test_a_running_script_blocks_only_its_partition_and_can_be_killed(self) -> None:
+    def test_a_running_script_blocks_only_writes_to_its_partition_and_can_be_killed(self) -> None:
         with self.fails("NOTBUSY"):
             self.client().script_kill()
+        self.client().set("stored", "v")
         with ThreadPoolExecutor() as pool:
             script = pool.submit(reply_or_error, self.client("n1"), "EVAL", ENDLESS_SCRIPT, 0)
             # Longer than the default timeout of a request.
             end = time.monotonic() + 6
             time.sleep(0.5)
-            waiting = pool.submit(self.client("n3").get, "a")
+            waiting = pool.submit(self.client("n3").getdel, "stored")
             others = [self.client(name, SHARDED) for name in self.ports]
             while time.monotonic() < end:
                 for client in others:
                     self.assertTrue(client.ping() and client.set(str(time.monotonic()), "v"))
                 time.sleep(0.05)
-            self.assertFalse(script.done())
+            for name in self.ports:
+                self.assertEqual(self.client(name).mget("stored", "absent"), ["v", None])
+            self.assertFalse(script.done() or waiting.done())
             wait_until(lambda: reply_or_error(others[1], "SCRIPT KILL") is True, 20, "the kill")
             self.assertIn("Script killed by user", str(script.result()))
-            self.assertIsNone(waiting.result())
+            self.assertEqual(waiting.result(), "v")
         self.assertEqual(self.client().keys(), [])
         wait_until(lambda: self.total("raft.long_operations") > 0, WAIT_SECONDS, "it is counted")
 

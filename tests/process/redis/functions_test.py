@@ -3,11 +3,13 @@
 import concurrent.futures
 import json
 import pathlib
+import ssl
 import tempfile
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import Cluster, ProcessTest, wait_until
+from tests.harness.cluster import COVEY, Certificates, Cluster, ProcessTest, run_program, wait_until
+from tests.harness.programs import REJECTED
 from tests.harness.redis_case import with_redis
 from tests.harness.resp import Connection
 from tests.harness.valkey import WAIT_SECONDS, needs_valkey, start_valkey
@@ -17,6 +19,7 @@ KEYSPACES = {
     "sharded": {"policy": "linearizable", "partitions": 4},
     "lww": {"policy": "lww"},
 }
+CATALOG = "__covey__:functions"
 LIBRARY = """#!lua name=app
 local prefix = 'n='
 redis.register_function{function_name='Echo', description='its arguments',
@@ -98,7 +101,8 @@ class FunctionsTest(FunctionsCase):
             "MULTI; DBSIZE; KEYS *; SCAN 0; EXEC; FCALL add 1 n 1; FUNCTION LIST WITHCODE;"
             "FUNCTION LIST LIBRARYNAME A*; FUNCTION LIST LIBRARYNAME b; FUNCTION LIST x;"
             "FUNCTION STATS; FUNCTION KILL; FUNCTION DELETE none; FUNCTION FLUSH x;"
-            "FUNCTION RESTORE x; FUNCTION x; FUNCTION DELETE app; FCALL add 1 n 1; FUNCTION LIST"
+            "FUNCTION RESTORE x; FUNCTION x; FUNCTION DELETE app; FCALL add 1 n 1; FUNCTION LIST;"
+            "MULTI; FUNCTION FLUSH; FUNCTION LIST; SET k v; FUNCTION STATS; EXEC"
         )
         lines = [["FUNCTION", "LOAD", x] for x in (LIBRARY, LIBRARY, *BAD_LIBRARIES)]
         lines += [["FUNCTION", "LOAD", "REPLACE", LIBRARY], ["EVAL", "return 1", "1", "secret"]]
@@ -155,14 +159,111 @@ class FunctionsTest(FunctionsCase):
         calls = [["FCALL", name, 0] for name in names]
         self.assertEqual(clients[0].run_pipeline(calls), [f":{i}" for i in range(len(clients))])
 
-    def test_a_database_has_its_own_functions_and_those_of_database_0(self) -> None:
+    def test_a_change_reaches_every_database_that_has_the_library(self) -> None:
         first, second, leaderless = (self.connect("n1", i) for i in range(3))
+
+        def results() -> list[Any]:
+            return [x.run(["FCALL", "f", 0]) for x in (first, second)]
+
         first.run(["FUNCTION", "LOAD", constant("f", 0)])
-        self.assertEqual(second.run(["FCALL", "f", 0]), ":0")
-        second.run(["FUNCTION", "LOAD", constant("f", 1)])
-        self.assertEqual([x.run(["FCALL", "f", 0]) for x in (first, second)], [":0", ":1"])
+        self.assertEqual(results(), [":0", ":0"])
+        self.assertIn("(in database 0)", second.run(["FUNCTION", "LOAD", constant("f", 1)]))
+        for version, client in enumerate([second, first], 1):
+            client.run(["FUNCTION", "LOAD", "REPLACE", constant("f", version)])
+            self.assertEqual(results(), [f":{version}"] * 2)
+        for removal in ["FUNCTION", "DELETE", "f"], ["FUNCTION", "FLUSH"]:
+            second.run(["FUNCTION", "LOAD", "REPLACE", constant("f", 3)])
+            self.assertEqual(first.run(removal), "+OK")
+            self.assertEqual(results(), ["-ERR Function not found"] * 2)
         for words in ["FCALL", "f", "0"], ["FUNCTION", "LOAD", constant("f", 2)]:
             self.assertIn("needs a keyspace with the policy 'linearizable'", leaderless.run(words))
+
+    def test_a_waiting_call_runs_no_replaced_version(self) -> None:
+        library = (
+            "#!lua name=f\nredis.register_function('f', function(keys)"
+            " return {%d, redis.call('exists', keys[1])} end)"
+        )
+        slow = "for i = 1, 1e6 do end return redis.call('incr', KEYS[1])"
+        # These keys are in different partitions of the second database.
+        for database, key in (0, "a"), (1, "a"), (1, "b"):
+            caller, admin = self.connect("n2", database), self.connect("n3", database)
+            steps = f"{{{key}}}steps"
+            admin.run(["FUNCTION", "LOAD", "REPLACE", library % 1])
+            for _ in range(20):
+                caller.send(["EVAL", slow, 1, steps])
+                caller.send(["FCALL", "f", 1, key])
+            wait_until(lambda: admin.run(["EXISTS", steps]) == ":1", WAIT_SECONDS, "a script")
+            self.assertEqual(admin.run(["FUNCTION", "LOAD", "REPLACE", library % 2]), b"f")
+            admin.run(["SET", key, "replaced"])
+            calls = [caller.read() for _ in range(40)][1::2]
+            self.assertEqual([x for x in calls if x == [":1", ":1"] or x[0] == "-"], [])
+
+    def test_no_command_on_keys_reaches_the_catalog(self) -> None:
+        for database in 0, 1:
+            client = self.connect("n1", database)
+            client.run(["FUNCTION", "LOAD", "REPLACE", constant("f", 7)])
+            other = f"{{{CATALOG}}}other"
+            for words, expected in (
+                (["GET", CATALOG], "$-1"),
+                (["DEL", CATALOG], ":0"),
+                (["EVAL", "return redis.call('unlink', KEYS[1])", 1, CATALOG], ":0"),
+                (["SET", CATALOG, "mine"], "+OK"),
+                (["KEYS", "*"], [CATALOG.encode()]),
+                (["RENAME", CATALOG, other], "+OK"),
+                (["RENAME", other, CATALOG], "+OK"),
+                (["GETDEL", CATALOG], b"mine"),
+                (["DBSIZE"], ":0"),
+            ):
+                self.assertEqual(client.run(words), expected, words)
+            self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)
+
+    def test_a_block_can_load_a_library_before_its_commands_on_keys(self) -> None:
+        client = self.connect("n2")
+        load, call = ["FUNCTION", "LOAD", "REPLACE", constant("f", 4)], ["FCALL", "f", 1, "k"]
+        refused = client.run_pipeline([["MULTI"], ["SET", "k", 1], load, ["EXEC"], call])
+        self.assertIn("cannot follow WATCH or a command on keys", refused[-2])
+        self.assertEqual(refused[-1], "-ERR Function not found")
+        self.assertEqual(client.run_pipeline([["MULTI"], load, call, ["EXEC"]])[-1], [b"f", ":4"])
+
+
+class TenantsTest(ProcessTest):
+    def test_a_user_changes_no_library_in_a_database_that_it_may_not_write(self) -> None:
+        certificates = Certificates(only_good=True)
+        self.addCleanup(certificates.close)
+        cluster = Cluster(1, KEYSPACES, {"security.client-certificate": "optional"}, certificates)
+        self.own(cluster)
+        port = with_redis(cluster, **{"redis.databases": json.dumps([*KEYSPACES])})["n1"]
+        cluster.start()
+        self.done(cluster.covey("user", "add", "client", "--certificate", "--role", "admin"))
+        users = {
+            "first": ["default=admin"],
+            "second": ["sharded=admin"],
+            "guest": ["default=read", "sharded=write"],
+        }
+        for name, grants in users.items():
+            options = [x for grant in grants for x in ("--grant", grant)]
+            self.done(cluster.covey("user", "add", name, "--password-stdin", *options, stdin=b"pw"))
+        self.done(cluster.covey("user", "enable"))
+        tls = ssl.create_default_context(cafile=certificates.path("ca.crt"))
+        first, second, guest = (self.enterContext(Connection(port, tls=tls)) for _ in users)
+        for client, name, database in zip((first, second, guest), users, (0, 1, 1)):
+            client.run_pipeline([["AUTH", name, "pw"], ["SELECT", database]])
+            wait_until(lambda: client.run(["DBSIZE"]) == ":0", WAIT_SECONDS, "leaders")
+
+        self.assertEqual(first.run(["FUNCTION", "LOAD", constant("f", 1)]), b"f")
+        self.assertEqual(second.run(["FUNCTION", "LOAD", constant("f", 2)]), b"f")
+        refusal = guest.run(["FUNCTION", "LOAD", "REPLACE", constant("f", 3)])
+        self.assertRegex(refusal, "^-NOPERM database 0 would keep")
+        self.assertEqual([x.run(["FCALL", "f", 0]) for x in (first, second)], [":1", ":2"])
+        self.assertEqual(second.run(["FUNCTION", "FLUSH"]), "+OK")
+        self.assertEqual(first.run(["FCALL", "f", 0]), ":1")
+
+        password = cluster.home / "password"
+        password.write_text("pw")
+        login = "--tls-ca", certificates.path("ca.crt"), "--password-file", password
+        command = [COVEY, "--node", cluster.addresses(), *login, "--user", "guest"]
+        removal = run_program([*command, "delete", "--keyspace", "sharded", CATALOG])
+        self.refused(removal, REJECTED, "right admin")
 
 
 class FailoverTest(FunctionsCase):

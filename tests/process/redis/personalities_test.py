@@ -290,6 +290,7 @@ class OneServerTest(ComparisonCase):
             for line in (
                 "CLIENT REPLY OFF; INCR n; NOSUCH; MULTI; INCR n; EXEC; CLIENT REPLY SKIP; INCR n;"
                 "CLIENT REPLY ON; CLIENT REPLY SKIP; INCR n; INCR n; CLIENT REPLY x;"
+                "CLIENT REPLY SKIP; CLIENT REPLY ON; INCR n;"
                 "CLIENT REPLY OFF; SUBSCRIBE c; RESET; ECHO end"
             ).split(";"):
                 client.send(line.split())

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/sorted_sets/scores.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/text.hpp"
 #include "covey/core/linearizable/rows/row_format.hpp"
 
 #include <array>
@@ -88,7 +89,11 @@ reply double_reply(double x) {
   return {reply::kind::real, 0, double_text(x), {}};
 }
 
-std::optional<double> to_score(const std::string& text) {
+std::optional<double> to_score(std::string_view argument) {
+  // Most scores are times or counts, which are much cheaper to parse.
+  if (auto whole = to_integer(argument))
+    return static_cast<double>(*whole);
+  std::string text{argument};
   char* end = nullptr;
   errno = 0;
   auto result = std::strtod(text.c_str(), &end);

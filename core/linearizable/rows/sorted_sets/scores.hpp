@@ -13,7 +13,7 @@ namespace covey::core::sorted_sets {
 inline constexpr size_t score_bytes = 8;
 
 /// The whole text as a double. Accepts infinities, but not NaN or overflow.
-std::optional<double> to_score(const std::string& text);
+std::optional<double> to_score(std::string_view argument);
 
 /// A double as Redis 7.2 writes it: with the fewest digits that parse to the
 /// same number, and without an exponent if it is a whole number up to 2^62.

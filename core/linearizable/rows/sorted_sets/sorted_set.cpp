@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/sorted_sets/sorted_set.hpp"
 
 #include "covey/core/linearizable/rows/sorted_sets/scores.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 namespace covey::core::sorted_sets {
 
@@ -168,16 +169,17 @@ reply store_elements(database& db, std::string_view key,
   return count_reply(elements.size());
 }
 
-reply to_reply(std::vector<element> elements, bool with_scores) {
-  std::vector<reply> items;
-  items.reserve(elements.size() * (with_scores ? 2 : 1));
-  for (auto& x : elements) {
-    items.push_back(reply::bulk(std::move(x.member)));
+reply to_reply(const std::vector<element>& elements, bool with_scores,
+               reply_sink* sink) {
+  reply_items result{sink,
+                     with_scores ? reply::kind::pairs : reply::kind::array,
+                     elements.size() * (with_scores ? 2 : 1)};
+  for (const auto& x : elements) {
+    result.add_bulk(x.member);
     if (with_scores)
-      items.push_back(double_reply(x.score));
+      result.add(double_reply(x.score));
   }
-  return with_scores ? reply::pairs(std::move(items))
-                     : reply::array(std::move(items));
+  return result.finish();
 }
 
 } // namespace covey::core::sorted_sets

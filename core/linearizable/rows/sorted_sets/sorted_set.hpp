@@ -84,7 +84,8 @@ reply store_elements(database& db, std::string_view key,
                      const std::vector<element>& elements);
 
 /// The members, or pairs of member and score.
-reply to_reply(std::vector<element> elements, bool with_scores);
+reply to_reply(const std::vector<element>& elements, bool with_scores,
+               reply_sink* sink = nullptr);
 
 inline reply count_reply(uint64_t count) {
   return reply::integer(static_cast<int64_t>(count));

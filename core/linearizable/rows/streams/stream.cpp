@@ -1,5 +1,7 @@
 #include "covey/core/linearizable/rows/streams/stream.hpp"
 
+#include "covey/core/values/reply_sink.hpp"
+
 #include <algorithm>
 
 namespace covey::core::streams {
@@ -32,7 +34,7 @@ stream_state read_state(byte_reader& in) {
   return {read_id(in), read_id(in), in.varint()};
 }
 
-std::string encode_entry(const std::vector<std::string>& line, size_t first) {
+std::string encode_entry(const command_line& line, size_t first) {
   std::string result;
   byte_writer out{result};
   out.varint(line.size() - first);
@@ -110,33 +112,39 @@ std::optional<std::string_view> stream::find(entry_id id) {
   return db_.get_row(row_of(id));
 }
 
-reply stream::entry_reply(entry_id id) {
-  auto result = reply::array({to_reply(id), reply::null_array()});
+reply stream::entry_reply(entry_id id, reply_sink* sink) {
+  reply_items result{sink, reply::kind::array, 2};
+  result.add(to_reply(id));
   auto row = find(id);
-  if (!row)
-    return result;
-  auto& fields = result.items.back() = reply::array();
-  byte_reader in{*row};
-  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
-    fields.items.push_back(reply::bulk(std::string{in.bytes()}));
-    hold_element(db_, fields.items.back().text.size());
+  if (!row) {
+    result.add(reply::null_array());
+    return result.finish();
   }
-  strings_read_ += fields.items.size();
+  byte_reader in{*row};
+  auto count = std::min<uint64_t>(in.varint(), row->size());
+  reply_items fields{sink, reply::kind::array, count};
+  for (uint64_t i = 0; i < count; ++i) {
+    auto text = in.bytes();
+    fields.add_bulk(text);
+    hold_element(db_, text.size());
+  }
+  result.add(fields.finish());
+  strings_read_ += count;
   if (!in.done())
     db_.fail_damaged();
   else if (strings_read_ > max_strings_read)
     db_.fail(operation_status::too_large,
              "the command reads more than " + std::to_string(max_strings_read)
                + " fields and values and was not applied; use a smaller COUNT");
-  return result;
+  return result.finish();
 }
 
-reply stream::entries_reply(const std::vector<entry_id>& ids) {
-  auto result = reply::array();
-  result.items.reserve(ids.size());
+reply stream::entries_reply(const std::vector<entry_id>& ids,
+                            reply_sink* sink) {
+  reply_items result{sink, reply::kind::array, ids.size()};
   for (auto id : ids)
-    result.items.push_back(entry_reply(id));
-  return result;
+    result.add(entry_reply(id, sink));
+  return result.finish();
 }
 
 void stream::insert(entry_id id, std::string row) {

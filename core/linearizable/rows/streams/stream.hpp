@@ -21,7 +21,7 @@ void write_state(byte_writer& out, const stream_state& x);
 stream_state read_state(byte_reader& in);
 
 /// The row of an entry whose fields and values begin at index `first`.
-std::string encode_entry(const std::vector<std::string>& line, size_t first);
+std::string encode_entry(const command_line& line, size_t first);
 bool is_valid_entry(std::string_view row);
 
 /// Each entry is a row, and an index of their IDs gives the order. Only one
@@ -45,8 +45,9 @@ public:
   /// The view is valid until the next use of the database.
   std::optional<std::string_view> find(entry_id id);
   /// The ID and the fields, which are a null array if there is no such entry.
-  reply entry_reply(entry_id id);
-  reply entries_reply(const std::vector<entry_id>& ids);
+  reply entry_reply(entry_id id, reply_sink* sink = nullptr);
+  reply entries_reply(const std::vector<entry_id>& ids,
+                      reply_sink* sink = nullptr);
 
   /// Does nothing if the entry exists. Leaves `state` to the caller.
   void insert(entry_id id, std::string row);

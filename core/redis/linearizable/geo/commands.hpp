@@ -7,8 +7,6 @@
 
 namespace covey::core::geo {
 
-using on_rows::command_line;
-
 inline constexpr const char* unknown_unit
   = "ERR unsupported unit provided. please use M, KM, FT, MI";
 

@@ -12,7 +12,7 @@ namespace covey::core::geo {
 namespace {
 
 reply geoadd(database& db, const command_line& line) {
-  command_line zadd{"zadd", line[1]};
+  std::vector<std::string> zadd{"zadd", std::string{line[1]}};
   auto nx = false;
   auto xx = false;
   size_t i = 2;
@@ -31,7 +31,7 @@ reply geoadd(database& db, const command_line& line) {
     if (auto error = parse_position(line, i, at); error.is_error())
       return error;
     zadd.push_back(std::to_string(to_hash(at)));
-    zadd.push_back(line[i + 2]);
+    zadd.emplace_back(line[i + 2]);
   }
   return sorted_sets::zadd(db, zadd);
 }

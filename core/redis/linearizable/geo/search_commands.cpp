@@ -28,7 +28,7 @@ public:
     if (!error_.empty())
       return reply::error(error_);
     auto matches = find_matches(db);
-    if (destination_ == nullptr) {
+    if (!destination_) {
       auto result = reply::array();
       for (auto& x : matches) {
         const auto& item = result.items.emplace_back(describe(std::move(x)));
@@ -122,12 +122,12 @@ private:
       else
         next_ += 2;
     } else if (stores_) {
-      destination_ = &line_[1];
+      destination_ = line_[1];
       ++next_;
     }
   }
 
-  void parse_option(const std::string& name) {
+  void parse_option(std::string_view name) {
     if (name == "withdist")
       with_distance_ = true;
     else if (name == "withhash")
@@ -145,7 +145,7 @@ private:
     else
       parse_store_option(name);
   }
-  void parse_search_option(const std::string& name) {
+  void parse_search_option(std::string_view name) {
     if (name == "storedist" && stores_)
       stores_distance_ = true;
     else if (name == "frommember" && has_more(1) && !from_position_)
@@ -159,10 +159,10 @@ private:
     else
       fail(syntax_error);
   }
-  void parse_store_option(const std::string& name) {
+  void parse_store_option(std::string_view name) {
     if ((name != "store" && name != "storedist") || !stores_ || !has_more(1))
       return fail(syntax_error);
-    destination_ = &line_[next_++];
+    destination_ = line_[next_++];
     stores_distance_ = name == "storedist";
   }
 
@@ -171,17 +171,17 @@ private:
   }
   void check_options() {
     auto is_search = form_ == syntax::search;
-    if (destination_ != nullptr && has_details())
+    if (destination_ && has_details())
       fail(
         std::string{is_search ? "ERR GEOSEARCHSTORE"
                               : "ERR STORE option in GEORADIUS"}
         + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
     if (!from_member_ && !from_position_)
       fail("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for "
-           + line_[0]);
+           + std::string{line_[0]});
     if (is_search && !by_radius_ && !region_.is_box)
       fail("ERR exactly one of BYRADIUS and BYBOX can be specified for "
-           + line_[0]);
+           + std::string{line_[0]});
     if (takes_any_ && !count_)
       fail("ERR the ANY argument requires COUNT argument");
   }
@@ -247,7 +247,7 @@ private:
   bool with_distance_ = false;
   bool with_hash_ = false;
   bool with_position_ = false;
-  const std::string* destination_ = nullptr;
+  std::optional<std::string_view> destination_;
   bool stores_distance_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 #include <algorithm>
 
@@ -11,16 +12,13 @@ namespace covey::core::lists {
 
 namespace {
 
-using on_rows::command_line;
-
 reply length_reply(uint64_t x) {
   return reply::integer(static_cast<int64_t>(x));
 }
 
 /// Returns `visit(list, head)` if the key is a list.
 template <class F>
-reply with_list(database& db, const std::string& key, reply if_absent,
-                F visit) {
+reply with_list(database& db, std::string_view key, reply if_absent, F visit) {
   auto head = db.find(key);
   if (!head)
     return if_absent;
@@ -100,12 +98,16 @@ reply lrange(database& db, const command_line& line) {
     return reply::error(not_an_integer);
   return with_list(db, line[1], reply::array(), [&](row_list& list, auto&) {
     auto [first, count] = range_in(list, *start, *stop);
-    auto result = reply::array();
+    reply_items result{db.sink, reply::kind::array, count};
+    auto missing = count;
     list.read(first, count, [&](uint64_t, std::string_view element) {
-      result.items.push_back(reply::bulk(std::string{element}));
+      result.add_bulk(element);
+      --missing;
       return hold_element(db, element.size());
     });
-    return result;
+    if (missing != 0)
+      db.fail_damaged();
+    return result.finish();
   });
 }
 

@@ -10,8 +10,6 @@ namespace covey::core::lists {
 
 namespace {
 
-using on_rows::command_line;
-
 /// All clients that wait for a list compete for its elements.
 constexpr const char* wait_queue = "list";
 /// Elements would be lost if their reply were too large to be delivered.
@@ -26,8 +24,7 @@ std::optional<side> to_side(std::string_view text) {
 
 /// Returns an array of up to `count` elements, or an error, or a null array if
 /// the key does not exist.
-reply pop_some(database& db, const std::string& key, side from,
-               uint64_t count) {
+reply pop_some(database& db, std::string_view key, side from, uint64_t count) {
   auto head = db.find(key);
   if (!head)
     return reply::null_array();
@@ -54,14 +51,14 @@ reply pop_some(database& db, const std::string& key, side from,
 }
 
 /// Returns the element, or an error, or nil.
-reply pop_one(database& db, const std::string& key, side from) {
+reply pop_one(database& db, std::string_view key, side from) {
   auto result = pop_some(db, key, from, 1);
   if (result.is_error())
     return result;
   return result.items.empty() ? reply{} : std::move(result.items.front());
 }
 
-reply with_key(const std::string& key, reply popped) {
+reply with_key(std::string_view key, reply popped) {
   if (popped.is_error())
     return popped;
   auto result = reply::array({reply::bulk(key)});
@@ -144,7 +141,7 @@ reply move_or_block(database& db, const command_line& line, side from,
     return error;
   auto result = move_element(db, line, from, to);
   if (result.what == reply::kind::nil)
-    db.block({{line[1]}, timeout_ms, wait_queue});
+    db.block({{std::string{line[1]}}, timeout_ms, wait_queue});
   return result;
 }
 

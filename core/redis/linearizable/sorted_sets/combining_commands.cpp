@@ -41,9 +41,8 @@ public:
     std::sort(elements.begin(), elements.end(), [](auto& x, auto& y) {
       return std::tie(x.score, x.member) < std::tie(y.score, y.member);
     });
-    return output_ == output::stored
-             ? store_elements(db_, line[1], elements)
-             : to_reply(std::move(elements), with_scores_);
+    return output_ == output::stored ? store_elements(db_, line[1], elements)
+                                     : to_reply(elements, with_scores_);
   }
 
 private:

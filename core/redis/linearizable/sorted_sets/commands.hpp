@@ -6,8 +6,6 @@
 
 namespace covey::core::sorted_sets {
 
-using on_rows::command_line;
-
 inline constexpr const char* not_a_float = "ERR value is not a valid float";
 
 /// GEOADD uses it too.

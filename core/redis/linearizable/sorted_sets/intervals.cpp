@@ -34,9 +34,9 @@ uint64_t lex_rank(sorted_set& set, std::string_view member) {
 } // namespace
 
 std::optional<interval::bound>
-interval::parse_bound(bound_type type, const std::string& text, bool is_max) {
+interval::parse_bound(bound_type type, std::string_view text, bool is_max) {
   bound result;
-  auto is_exclusive = text[0] == '(';
+  auto is_exclusive = !text.empty() && text[0] == '(';
   result.is_after = is_max != is_exclusive;
   if (type == bound_type::rank) {
     auto rank = to_integer(text);
@@ -46,21 +46,22 @@ interval::parse_bound(bound_type type, const std::string& text, bool is_max) {
   } else if (type == bound_type::score) {
     // Redis is more lenient here than with scores: an empty text is 0.
     char* end = nullptr;
-    result.score = std::strtod(text.c_str() + (is_exclusive ? 1 : 0), &end);
+    std::string number{text.substr(is_exclusive ? 1 : 0)};
+    result.score = std::strtod(number.c_str(), &end);
     if (*end != '\0' || std::isnan(result.score))
       return std::nullopt;
   } else if (text == "-" || text == "+") {
     result.is_after = text == "+";
-  } else if (is_exclusive || text[0] == '[') {
-    result.member = std::string_view{text}.substr(1);
+  } else if (is_exclusive || text.substr(0, 1) == "[") {
+    result.member = text.substr(1);
   } else {
     return std::nullopt;
   }
   return result;
 }
 
-reply interval::parse(bound_type type, const std::string& min,
-                      const std::string& max) {
+reply interval::parse(bound_type type, std::string_view min,
+                      std::string_view max) {
   auto low = parse_bound(type, min, false);
   auto high = parse_bound(type, max, true);
   if (!low || !high)

@@ -11,7 +11,7 @@ enum class bound_type : uint8_t { rank, score, lex };
 class interval {
 public:
   /// Returns an error, or nil. The texts must outlive this object.
-  reply parse(bound_type type, const std::string& min, const std::string& max);
+  reply parse(bound_type type, std::string_view min, std::string_view max);
   /// The ranks of the elements within the bounds. With `reverse`, bounds that
   /// are ranks count from the highest score.
   rank_range ranks_in(sorted_set& set, bool reverse = false) const;
@@ -28,7 +28,7 @@ private:
   };
 
   static std::optional<bound> parse_bound(bound_type type,
-                                          const std::string& text, bool is_max);
+                                          std::string_view text, bool is_max);
   /// The number of elements before the boundary.
   uint64_t rank_of(const bound& x, sorted_set& set) const;
 

@@ -24,7 +24,7 @@ reply pop(database& db, std::string_view key, bool lowest, uint64_t count) {
       note_take(db, key, sorted_set_queue, set.size());
     if (!lowest)
       std::reverse(elements.begin(), elements.end());
-    return to_reply(std::move(elements), true);
+    return to_reply(elements, true);
   });
 }
 
@@ -65,7 +65,7 @@ reply pop_first(database& db, const on_rows::multi_pop& what) {
 }
 
 reply pop_or_block(database& db, on_rows::multi_pop what,
-                   const std::string& timeout) {
+                   std::string_view timeout) {
   uint64_t timeout_ms = 0;
   if (auto error = on_rows::parse_timeout(timeout, timeout_ms);
       error.is_error())

@@ -86,7 +86,7 @@ reply run_query(database& db, const command_line& line, range_query x) {
       return store_elements(db, line[1], elements);
     if (reverse)
       std::reverse(elements.begin(), elements.end());
-    return to_reply(std::move(elements), x.with_scores);
+    return to_reply(elements, x.with_scores, db.sink);
   });
 }
 

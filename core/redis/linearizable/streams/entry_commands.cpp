@@ -32,13 +32,14 @@ struct requested_id {
   std::optional<uint64_t> sequence;
 };
 
-reply parse_trim_count(const std::string& text, const std::string& option,
+reply parse_trim_count(std::string_view text, std::string_view option,
                        std::optional<uint64_t>& out) {
   auto count = to_integer(text);
   if (!count)
     return reply::error(not_an_integer);
   if (*count < 0)
-    return reply::error("ERR The " + option + " argument must be >= 0.");
+    return reply::error("ERR The " + std::string{option}
+                        + " argument must be >= 0.");
   out = static_cast<uint64_t>(*count);
   return {};
 }
@@ -209,7 +210,7 @@ reply xrange(database& db, const command_line& line) {
   if (*count <= 0)
     return reply::null_array();
   return key->entries_reply(
-    key->ids_in(interval, static_cast<uint64_t>(*count), Descending));
+    key->ids_in(interval, static_cast<uint64_t>(*count), Descending), db.sink);
 }
 
 reply xdel(database& db, const command_line& line) {

@@ -59,8 +59,8 @@ std::optional<entry_id> parse_bound(std::string_view text,
   return parse_id(text, default_sequence);
 }
 
-std::optional<std::vector<entry_id>>
-parse_ids(const std::vector<std::string>& line, size_t first) {
+std::optional<std::vector<entry_id>> parse_ids(const command_line& line,
+                                               size_t first) {
   std::vector<entry_id> result;
   for (auto i = first; i < line.size(); ++i) {
     auto id = parse_id(line[i]);

@@ -16,8 +16,8 @@ std::optional<entry_id> parse_id(std::string_view text,
 std::optional<entry_id> parse_bound(std::string_view text,
                                     uint64_t default_sequence = 0);
 /// Reads the words from index `first` on. Nothing if one of them is no ID.
-std::optional<std::vector<entry_id>>
-parse_ids(const std::vector<std::string>& line, size_t first);
+std::optional<std::vector<entry_id>> parse_ids(const command_line& line,
+                                               size_t first);
 /// Reads two bounds, each exclusive after "(". Returns an error, or nil.
 reply parse_interval(std::string_view first, std::string_view last,
                      id_interval& out);

@@ -14,13 +14,13 @@ constexpr int64_t max_autoclaim_count = INT64_MAX / 16;
 constexpr int64_t autoclaim_attempts = 10;
 
 reply no_key_or_group(const stream_key& key, const command_line& line) {
-  return key.wrong_type_or(reply::error("NOGROUP No such key '" + line[1]
-                                        + "' or consumer group '" + line[2]
-                                        + "'"));
+  return key.wrong_type_or(
+    reply::error("NOGROUP No such key '" + std::string{line[1]}
+                 + "' or consumer group '" + std::string{line[2]} + "'"));
 }
 
 /// A negative number counts as 0.
-std::optional<uint64_t> parse_amount(const std::string& text) {
+std::optional<uint64_t> parse_amount(std::string_view text) {
   auto x = to_integer(text);
   if (!x)
     return std::nullopt;
@@ -162,11 +162,11 @@ private:
 };
 
 /// Reads the value of IDLE, TIME or RETRYCOUNT.
-reply parse_claim_number(const std::string& option, const std::string& text,
+reply parse_claim_number(std::string_view option, std::string_view text,
                          uint64_t now_ms, claim_options& out) {
   auto number = to_integer(text);
   if (!number)
-    return reply::error("ERR Invalid " + option
+    return reply::error("ERR Invalid " + std::string{option}
                         + " option argument for XCLAIM");
   auto value = static_cast<uint64_t>(*number);
   if (option == "RETRYCOUNT")
@@ -200,7 +200,8 @@ reply parse_claim_options(const command_line& line, size_t first,
         return reply::error(invalid_id);
       out.last_delivered_id = *id;
     } else {
-      return reply::error("ERR Unrecognized XCLAIM option '" + line[i] + "'");
+      return reply::error("ERR Unrecognized XCLAIM option '"
+                          + std::string{line[i]} + "'");
     }
     if (error.is_error())
       return error;

@@ -35,8 +35,8 @@ struct read_options {
   size_t key_count = 0;
 };
 
-reply only_for_groups(const std::string& option) {
-  return reply::error("ERR The " + option
+reply only_for_groups(std::string_view option) {
+  return reply::error("ERR The " + std::string{option}
                       + " option is only supported by XREADGROUP. You called "
                         "XREAD instead.");
 }
@@ -113,7 +113,7 @@ std::vector<std::string_view> keys_to_read(const command_line& line) {
 }
 
 /// Reads the ID for one key of XREAD. Returns an error, or nil.
-reply parse_position(stream_key& key, const std::string& text,
+reply parse_position(stream_key& key, std::string_view text,
                      const read_options& options, entry_id& out) {
   if (key.has_wrong_type() && !options.has_waited)
     return reply::error(wrong_kind);
@@ -128,7 +128,7 @@ reply parse_position(stream_key& key, const std::string& text,
 }
 
 /// The same for XREADGROUP, where `max_id` stands for ">".
-reply parse_group_position(const std::string& text, entry_id& out) {
+reply parse_group_position(std::string_view text, entry_id& out) {
   if (text == "$")
     return reply::error(
       "ERR The $ ID is meaningless in the context of XREADGROUP: you want to "
@@ -140,12 +140,12 @@ reply parse_group_position(const std::string& text, entry_id& out) {
   return id ? reply{} : reply::error(invalid_id);
 }
 
-reply check_group(stream_key& key, const std::string& name,
+reply check_group(stream_key& key, std::string_view name,
                   const read_options& options) {
   if (key.has_stream() && key->groups().find(*options.group))
     return {};
   return key.wrong_type_or(reply::error(
-    "NOGROUP No such key '" + name + "' or consumer group '"
+    "NOGROUP No such key '" + std::string{name} + "' or consumer group '"
     + std::string{*options.group} + "' in XREADGROUP with GROUP option"));
 }
 
@@ -243,12 +243,12 @@ reply read_key(stream_key& key, entry_id position,
 void wait_for_entries(database& db, const command_line& line,
                       const read_options& options,
                       const std::vector<entry_id>& positions) {
-  block_request request{{}, *options.timeout_ms, {}, line};
+  block_request request{{}, *options.timeout_ms, {}, line.copy()};
   request.retry[0] = options.group ? blocked_xreadgroup : blocked_xread;
   if (options.group)
     request.queue = group_queue(options);
   for (size_t i = 0; i < options.key_count; ++i) {
-    request.keys.push_back(line[options.first_key + i]);
+    request.keys.emplace_back(line[options.first_key + i]);
     request.retry[options.first_key + options.key_count + i]
       = to_text(positions[i]);
   }

@@ -57,8 +57,9 @@ reply run_subcommand(std::string_view command,
         command_spec{full_name, x.arity, 0, x.run}.notifies(xgroup_events), db,
         line);
   if (name != "help")
-    return reply::error("ERR unknown subcommand '" + line[1].substr(0, 128)
-                        + "'. Try " + std::string{command} + " HELP.");
+    return reply::error("ERR unknown subcommand '"
+                        + std::string{line[1].substr(0, 128)} + "'. Try "
+                        + std::string{command} + " HELP.");
   if (line.size() != 2)
     return wrong_arity(full_name);
   auto result = reply::array();
@@ -72,12 +73,13 @@ reply subcommand_syntax_error(std::string_view command,
                               const command_line& line) {
   return reply::error(
     "ERR unknown subcommand or wrong number of arguments for '"
-    + line[1].substr(0, 128) + "'. Try " + std::string{command} + " HELP.");
+    + std::string{line[1].substr(0, 128)} + "'. Try " + std::string{command}
+    + " HELP.");
 }
 
 reply no_such_group(const command_line& line) {
-  return reply::error("NOGROUP No such consumer group '" + line[3]
-                      + "' for key name '" + line[2] + "'");
+  return reply::error("NOGROUP No such consumer group '" + std::string{line[3]}
+                      + "' for key name '" + std::string{line[2]} + "'");
 }
 
 reply count_reply(uint64_t x) {

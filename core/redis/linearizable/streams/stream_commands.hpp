@@ -9,8 +9,6 @@
 
 namespace covey::core::streams {
 
-using on_rows::command_line;
-
 /// The key of a command, with its stream and at most one group.
 class stream_key {
 public:
