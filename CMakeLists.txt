@@ -278,7 +278,10 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   file(GLOB sources CONFIGURE_DEPENDS actors/ports/*.cpp actors/node/clients/*.cpp)
   covey_library(ports ${sources} LINKS covey_messages)
 
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/redis/*.cpp)
+  # The layers that every command passes come first, so that they share one unit.
+  file(GLOB sources CONFIGURE_DEPENDS actors/redis/base/*.cpp actors/redis/services/*.cpp actors/redis/session/*.cpp)
+  file(GLOB upper_layers CONFIGURE_DEPENDS actors/redis/*.cpp actors/redis/commands/*.cpp actors/redis/lua/*.cpp)
+  list(APPEND sources ${upper_layers})
   covey_library(redis ${sources}
                 LINKS covey_ports covey_network ${LUA_CJSON_ARCHIVE}
                       ${LUA_BITOP_ARCHIVE} ${LUA_ARCHIVE} ${CMAKE_DL_LIBS})

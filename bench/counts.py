@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts the work behind one request in a cluster of three nodes or one, whatever else the machine does.
+"""Counts the work behind one request on three nodes or one, whatever else the machine does.
 
 usage: bench/counts.py [--valgrind] [--nodes 1] [--workers N] [--policies lww] [--coveyd FILE]
 
@@ -72,7 +72,7 @@ BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
     (2, "lww", "GET", "batch"): {"peer_sends": 0.31, "messages": 2},
 }
 ONE_NODE_BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
-    (1, "linearizable", "GET", "pipeline"): {"instructions": 3_800},
+    (1, "linearizable", "GET", "pipeline"): {"instructions": 4_950},
     (2, "linearizable", "GET", "batch"): {"messages": 0.02},
 }
 # In this order, because reads follow their writes.

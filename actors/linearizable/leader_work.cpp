@@ -41,7 +41,7 @@ void leader_work::run(storage::session& session, task x) {
   if (x.members)
     executor_->sessions().step(*x.members, options_.now_us() / 1000);
   if (x.wants_basis)
-    basis = executor_->basis_for_views(x.context);
+    basis = executor_->views.basis(x.context);
   pieces = executor_->cut_pieces();
   rows_.close();
 }

@@ -281,7 +281,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto index = group.entries.last_index() + 1 + pieces.size();
   auto effects = work_->executor()->seal(index);
   auto basis = std::exchange(work_->basis, std::nullopt);
-  if (!work_->executor()->allows_views() || host_.store.failed())
+  if (!work_->executor()->views.is_allowed() || host_.store.failed())
     view_.withdraw();
   else if (basis)
     view_.publish(std::move(*basis), needs_round(group));
@@ -330,6 +330,9 @@ void partition_leader::execute(std::vector<received_batch>& queue,
                                const core::partition_settings& settings,
                                core::host_context context,
                                turn_budget& budget) {
+  // A tracked read must not pass a long write that reports no change.
+  if (!records_changes_ && changes_.is_wanted())
+    view_.withdraw();
   if (runs_->is(phase::done)) {
     propose(queue, budget);
     // Another partition may be waiting to run a long operation.
@@ -350,8 +353,10 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   context.records_changes = changes_.is_wanted();
   // A client would cache the old value of a write that reports no change.
   if (!std::exchange(records_changes_, context.records_changes)
-      && context.records_changes)
+      && context.records_changes) {
+    view_.withdraw();
     fence_index_ = raft_.group().entries.last_index();
+  }
   context.may_read_applied_rows = raft_.group().applied >= fence_index_;
   apply_settings(settings_, context);
   context.feed = feed_in_force();
@@ -362,7 +367,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   if (queue.empty())
     runs_->note_empty_queue();
   if (auto* executor = work_->executor())
-    view_.report_usage(*executor);
+    view_.report_usage(executor->views);
   // A leader that cannot run its operation must not hold up the others.
   if (awaited_memory_
       && (!runs_->awaits_long_run() || is_closed() || is_log_congested()))
@@ -380,7 +385,7 @@ void partition_leader::tick(bool has_date) {
   if (!has_date)
     view_.withdraw();
   if (auto* executor = runs_->is(phase::idle) ? work_->executor() : nullptr)
-    view_.report_usage(*executor);
+    view_.report_usage(executor->views);
 }
 
 void partition_leader::release(std::vector<addressed_response>& out) {

@@ -16,6 +16,11 @@ bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
   });
 }
 
+core::relay_path path_between(const core::cluster_view& view,
+                              core::member_index from, core::member_index to) {
+  return {from, to, view.at(from).id.low};
+}
+
 } // namespace
 
 partition_node::partition_node(storage::engine& engine,
@@ -139,7 +144,7 @@ template <class Item>
 void partition_node::send_item(core::member_index to, Item x) {
   auto relay = relays_.relay_to(to);
   if (relay)
-    x.relay = path_to(to);
+    x.relay = path_between(*view_, self_, to);
   outbox_.add(relay.value_or(to), std::move(x));
 }
 
@@ -173,7 +178,7 @@ void partition_node::seek_relay(core::member_index peer,
       || *x.leader == self_ || monitor_.is_alive(*x.leader, x.partition))
     return;
   core::batch probe{x.partition, 0, {0, 1}, false, {}};
-  probe.relay = path_to(*x.leader);
+  probe.relay = path_between(*view_, self_, *x.leader);
   outbox_.add(peer, std::move(probe));
 }
 
@@ -205,7 +210,7 @@ void partition_node::send_batch(core::member_index to, core::batch x) {
       && !relays_.relay_to(to))
     if (auto bridge = monitor_.connected_peer(self_, random_())) {
       auto probe = x;
-      probe.relay = path_to(to);
+      probe.relay = path_between(*view_, self_, to);
       outbox_.add(*bridge, std::move(probe));
     }
   core::share_sources(x.items);

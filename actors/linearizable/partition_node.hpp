@@ -115,9 +115,6 @@ private:
   /// If `x` names a leader that this host does not hear, asks that leader
   /// through `peer`.
   void seek_relay(core::member_index peer, const core::batch_response& x);
-  core::relay_path path_to(core::member_index to) const {
-    return {self_, to, view_->at(self_).id.low};
-  }
   void take_batch(core::member_index from, core::batch x);
   void respond(core::member_index to, core::batch_response x);
   void take_response(core::member_index from, const core::batch_response& x);

@@ -32,7 +32,7 @@ bool partition_replica::is_serving() const {
 bool partition_replica::has_work(const turn_budget& budget) const {
   return (is_serving() && (!leader_ || leader_->has_work(queue_, budget)))
          || (stale_ && stale_->has_work(budget))
-         || (beside_ && beside_->has_work(budget));
+         || (beside_ && is_serving() && beside_->has_work(budget));
 }
 
 void partition_replica::execute(const core::partition_settings& settings,

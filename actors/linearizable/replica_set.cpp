@@ -133,7 +133,7 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                 waiting_.insert(id);
               },
               [this](core::raft::voter_id to, core::batch_response x) {
-                if (auto member = member_of(to))
+                if (auto member = members_.of(to))
                   reports_.emplace_back(*member, std::move(x));
               },
               options.changes,
@@ -164,12 +164,6 @@ replica_set::keyspace_of(const core::partition_id& id) const {
   return i != instances_.end() && core::has_partition(*i->second, id.index)
            ? i->second
            : nullptr;
-}
-
-std::optional<core::member_index>
-replica_set::member_of(core::raft::voter_id id) const {
-  auto i = members_.find(id);
-  return i != members_.end() ? std::optional{i->second} : std::nullopt;
 }
 
 replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
@@ -203,11 +197,11 @@ void replica_set::adopt(view_handle view) {
   view_ = std::move(view);
   changed_ = true;
   placement_.emplace(*view_);
-  members_.clear();
+  members_.by_voter.clear();
   std::vector<core::uuid> ids;
   for (core::member_index m = 0; m < view_->members(); ++m)
     if (view_->at(m).state != core::member_state::removed) {
-      members_.emplace(core::voter_of(view_->at(m)), m);
+      members_.by_voter.emplace(core::voter_of(view_->at(m)), m);
       ids.push_back(view_->at(m).id);
     }
   std::sort(ids.begin(), ids.end());
@@ -252,7 +246,7 @@ void replica_set::receive(core::member_index from, core::group_message x,
                           const core::host_monitor& hosts) {
   const auto* ks = keyspace_of(x.partition);
   // A replaced voter id belongs to a disk that may have forgotten its votes.
-  if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from
+  if (ks == nullptr || x.body.to != voter_ || members_.of(x.body.from) != from
       || !reserve_.admits(x.partition, x.body))
     return;
   // The leader repeats the step. Other entries are slowed down by `resume`.
@@ -312,7 +306,7 @@ void replica_set::submit(core::member_index from, core::batch x) {
     report(kind::executed, interrupt_result(replica->kill_script()));
   } else {
     // A replaced voter id belongs to a disk that may have forgotten its votes.
-    if (x.witness.voter != 0 && member_of(x.witness.voter) != from)
+    if (x.witness.voter != 0 && members_.of(x.witness.voter) != from)
       x.witness = {};
     dirty_.insert(x.partition);
     replica->submit({from, view_->at(from).id, std::move(x)});
@@ -364,20 +358,20 @@ uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
   const auto& group = raft.group();
   auto& freshness = x.replica->freshness();
   auto is_alive = [&](core::raft::voter_id voter) {
-    auto member = member_of(voter);
+    auto member = members_.of(voter);
     return voter == voter_ || (member && hosts.is_alive(*member, id));
   };
   auto heard_ms = [&](core::raft::voter_id voter) -> uint64_t {
     if (voter == voter_)
       return hosts.own_ms();
-    auto member = member_of(voter);
+    auto member = members_.of(voter);
     return member ? hosts.heard_ms(*member, id) : 0;
   };
   if (raft.as_leader() != nullptr)
     x.replica->tick(trusts_clock(x, now));
   if (!raft.is_asleep()) {
     auto excuses = [&](core::raft::voter_id voter) {
-      auto member = member_of(voter);
+      auto member = members_.of(voter);
       return member && hosts.excuses_silence(*member, id);
     };
     raft.tick(round_trip_ms_, std::ref(excuses));
@@ -395,7 +389,7 @@ uint64_t replica_set::tick_replica(const core::partition_id& id, hosted& x,
       dirty_.insert(id);
   } else if (raft.leader_id() != 0) {
     // The leader's voter id may have been replaced, or its member removed.
-    auto leader = member_of(raft.leader_id());
+    auto leader = members_.of(raft.leader_id());
     if (!leader || !hosts.is_alive(*leader, id))
       raft.peer_lost(raft.leader_id());
     // A full disk may drop the message that would wake this replica.
@@ -451,7 +445,7 @@ replica_set::tick(const node_conditions& now, const core::host_monitor& hosts,
     auto& load = x.replica->stale_load();
     changed_ = changed_ || load.affects_report();
     if (load.tick())
-      if (auto leader = member_of(x.replica->raft().leader_id()))
+      if (auto leader = members_.of(x.replica->raft().leader_id()))
         reports_.emplace_back(*leader, notice_of(id, core::notice::stale_load));
   }
   // A full disk gets its space back only from the table.
@@ -521,7 +515,7 @@ void replica_set::hurry() {
 bool replica_set::trusts_clock(const hosted& x,
                                const node_conditions& now) const {
   auto vouches = [&](core::raft::voter_id voter) {
-    auto member = member_of(voter);
+    auto member = members_.of(voter);
     return member && now.vouches_for_clock && now.vouches_for_clock(*member);
   };
   return now.clock_is_trusted
@@ -583,7 +577,7 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
     out.needs_hurry = true;
   }
   for (auto& message : rest.messages) {
-    auto to = member_of(message.to);
+    auto to = members_.of(message.to);
     const auto* step = std::get_if<core::raft::snapshot_step>(&message.body);
     if (to && step != nullptr && step->has_page)
       send_page(x.replica->space(), *to, {id, std::move(message)});
@@ -599,7 +593,7 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
        - std::exchange(x.lost_leaderships, raft.lost_leaderships());
   std::pair now{raft.leader_id(), raft.group().term};
   if (std::exchange(x.reported, now) != now)
-    if (auto leader = member_of(now.first))
+    if (auto leader = members_.of(now.first))
       out.leaders.push_back({id, *leader, now.second});
 }
 
@@ -688,7 +682,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
       // Routers then keep their requests, instead of sending them again at
       // once.
       if (!replica->is_closed())
-        response.leader = member_of(replica->raft().leader_id());
+        response.leader = members_.of(replica->raft().leader_id());
     }
   recycle(active);
   return out;
@@ -723,7 +717,7 @@ std::set<core::member_index> replica_set::peers() const {
     for (const auto* ids : {&config.voters, &config.outgoing,
                             &group.wanted.voters, &group.wanted.learners})
       for (auto voter : *ids)
-        if (auto member = member_of(voter); member && voter != voter_)
+        if (auto member = members_.of(voter); member && voter != voter_)
           result.insert(*member);
   }
   return result;
@@ -744,7 +738,7 @@ std::vector<replica_report> replica_set::report() const {
     row.space = x.replica->space();
     row.term = group.term;
     row.applied = group.applied;
-    row.leader = member_of(raft.leader_id());
+    row.leader = members_.of(raft.leader_id());
     row.has_copy = has_copy;
     row.splits = x.replica->splits();
     // A follower that lags may have measured a range that has split since.
@@ -757,11 +751,11 @@ std::vector<replica_report> replica_set::report() const {
       = config.is_joint() || config.epoch < group.wanted.epoch;
     row.voter_count = static_cast<uint32_t>(config.voters.size());
     for (auto voter : config.voters)
-      if (auto member = member_of(voter))
+      if (auto member = members_.of(voter))
         row.voters.push_back(*member);
     if (const auto* leader = raft.as_leader())
       for (const auto& [voter, stream] : leader->replicas())
-        if (auto member = member_of(voter))
+        if (auto member = members_.of(voter))
           row.followers.push_back(
             {*member, group.commit - std::min(group.commit, stream.match()),
              stream.is_responsive(group.settings), stream.sends_snapshot()});

@@ -181,6 +181,14 @@ private:
     /// The last epoch that concerns the partition.
     core::epoch_id epoch;
   };
+  struct voter_members {
+    std::optional<core::member_index> of(core::raft::voter_id id) const {
+      auto i = by_voter.find(id);
+      return i == by_voter.end() ? std::nullopt : std::optional{i->second};
+    }
+
+    std::unordered_map<core::raft::voter_id, core::member_index> by_voter;
+  };
   struct pending_flush {
     uint64_t sequence;
     core::partition_id partition;
@@ -189,7 +197,6 @@ private:
 
   /// Null if the epoch has no such partition.
   const core::placed_keyspace* keyspace_of(const core::partition_id& id) const;
-  std::optional<core::member_index> member_of(core::raft::voter_id id) const;
   hosted& add(partition_store::stored_replica stored);
   hosted& create(const core::partition_id& id, const core::placed_keyspace& ks);
   bool trusts_clock(const hosted& x, const node_conditions& now) const;
@@ -211,7 +218,7 @@ private:
   view_handle view_;
   std::optional<core::partition_placement> placement_;
   std::shared_ptr<const std::vector<core::uuid>> member_ids_;
-  std::unordered_map<core::raft::voter_id, core::member_index> members_;
+  voter_members members_;
   std::map<uint64_t, const core::placed_keyspace*> instances_;
   std::map<core::partition_id, hosted> replicas_;
   core::flat_set<core::partition_id> dirty_;

@@ -70,7 +70,7 @@ void view_publisher::note_keys(std::vector<uint64_t>& keys) {
     usage_->lock()->add(x);
 }
 
-void view_publisher::report_usage(core::executor& to) {
+void view_publisher::report_usage(core::view_source& to) {
   if (!usage_)
     return;
   auto taken = std::exchange(*usage_->lock(), {});

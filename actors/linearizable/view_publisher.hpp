@@ -4,7 +4,7 @@
 
 #include "covey/actors/linearizable/applied_rows.hpp"
 #include "covey/actors/node/clients/published_views.hpp"
-#include "covey/core/linearizable/executor.hpp"
+#include "covey/core/linearizable/view_source.hpp"
 
 namespace covey {
 
@@ -58,7 +58,7 @@ public:
   /// Reads beside the leader have found the keys with these hashes.
   void note_keys(std::vector<uint64_t>& keys);
   /// Tells the executor about the reads since the last call.
-  void report_usage(core::executor& to);
+  void report_usage(core::view_source& to);
 
 private:
   host_views& views_;

@@ -88,6 +88,8 @@ public:
   }
   /// The connection is closing, and all replies have been sent.
   bool ends() const;
+  /// Sends a message that is no reply.
+  void deliver_shared(core::shared_message_ptr message);
   /// Too much input is unanswered, so no more must be read.
   bool is_full() const;
   /// All whole commands have been answered.
@@ -131,7 +133,6 @@ protected:
       on_output_();
     pump();
   }
-  void deliver_shared(core::shared_message_ptr message);
 
   /// The command that `start_next` has started took about a microsecond.
   bool is_short_step = false;

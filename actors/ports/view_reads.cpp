@@ -15,6 +15,8 @@ constexpr size_t max_held_bytes = 2 << 20;
 constexpr size_t max_group_calls = 256;
 constexpr size_t max_group_bytes = 64 << 10;
 constexpr int max_skipped_lanes = 63;
+/// A slower series goes to the leader, which runs it in slices.
+constexpr uint64_t max_series_us = 2000;
 constexpr uint32_t series_per_timing = 32;
 
 bool is_plain_call(const pending_call& x) {
@@ -58,19 +60,30 @@ view_reads::reply_group& view_reads::group_for(const pending_call& first,
 }
 
 bool view_reads::run(call_lane& from, reply_group& to) {
+  auto date_ms = node_.date_ms();
+  if (date_ms == 0)
+    return false;
   auto is_timed = untimed_series_++ % series_per_timing == 0;
   auto began_us = is_timed ? node_.now_us() : 0;
   auto start = to.replies.size();
   size_t calls = 0;
-  executor_.begin(*view_.rows, node_.date_ms(), host_.random());
-  for (const auto* x = from.calls.first();
-       x != nullptr && executor_.run(*x->procedure, x->arguments, to.replies);
-       x = x->next)
-    ++calls;
-  auto has_run = executor_.end();
+  executor_.begin(*view_.rows, date_ms, host_.random());
+  uint64_t deadline_us = 0;
+  auto is_slow = false;
+  for (const auto* x = from.calls.first(); x != nullptr && !is_slow;
+       x = x->next, ++calls) {
+    // The work of a call that only names a key shows in the rows that it reads.
+    auto may_be_slow = x->arguments.size() > 2 || executor_.was_long();
+    if (may_be_slow && deadline_us == 0)
+      deadline_us = node_.now_us() + max_series_us;
+    if (!executor_.run(*x->procedure, x->arguments, to.replies))
+      break;
+    is_slow = may_be_slow && node_.now_us() > deadline_us;
+  }
+  auto has_run = executor_.end() && !is_slow;
   if (const auto& usage = view_.terms->usage; usage && !executor_.usage.empty())
     usage->lock()->add(executor_.usage);
-  if (executor_.was_long())
+  if (is_slow || executor_.was_long())
     host_.slicer().note_long_step();
   if (!has_run) {
     to.replies.resize(start);

@@ -19,7 +19,7 @@ public:
   struct node_access {
     std::shared_ptr<node_views> views;
     uint32_t workers = 1;
-    /// The time by which keys expire.
+    /// The time by which keys expire, or 0 while the clocks disagree.
     std::function<uint64_t()> date_ms;
     /// Monotonic and exact.
     std::function<uint64_t()> now_us;

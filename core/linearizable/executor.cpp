@@ -1,7 +1,6 @@
 #include "covey/core/linearizable/executor.hpp"
 
 #include "covey/core/linearizable/failed_calls.hpp"
-#include "covey/core/linearizable/rows/use_table.hpp"
 #include "covey/core/linearizable/shared_sources.hpp"
 
 #include <algorithm>
@@ -14,15 +13,6 @@ namespace {
 constexpr size_t max_owed_chores_per_entry = 16'384;
 /// Of the memory that is kept for the results of later batches.
 constexpr size_t max_idle_result_bytes = 4 << 10;
-
-/// Applies the host's settings, and adds the range that is then served.
-execution_context follow_host(const host_context& host, evictor& eviction,
-                              partition_splits& splits) {
-  execution_context context{host, host.initial_range};
-  eviction.follow(context);
-  splits.follow(context);
-  return context;
-}
 
 void release_pins_and_parts(const execution_context& context, uint64_t now_ms,
                             leader_rows& rows, participant& transactions) {
@@ -203,32 +193,6 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     retries_.remember_batch(sender, x,
                             kept_results_.empty() ? results : kept_results_);
   return results;
-}
-
-bool executor::allows_views() const {
-  if (is_planted(options_.planted, raft::planted_bug::publish_view_with_locks))
-    return rows_.plain_reads.is_usable();
-  return rows_.plain_reads.is_usable_elsewhere() && !rows_.has_locks()
-         && !rows_.is_damaged();
-}
-
-std::optional<read_basis> executor::basis_for_views(const host_context& host) {
-  if (!host.may_read_applied_rows || !allows_views())
-    return std::nullopt;
-  auto context = follow_host(host, evictor_, splits_);
-  if (!allows_views() || context.is_changing_range()
-      || context.first_slot >= context.end_slot)
-    return std::nullopt;
-  return read_basis{context, rows_.totals()};
-}
-
-void executor::note_usage(read_usage& x) {
-  if (auto* uses = rows_.notes().uses)
-    for (auto hash : x.keys)
-      uses->note_hash(hash, rows_.totals());
-  for (auto& [head, commands] : x.samples)
-    splits_.note_elsewhere(head, commands);
-  x = {};
 }
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire,

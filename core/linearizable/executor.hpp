@@ -9,7 +9,7 @@
 #include "covey/core/linearizable/session_sweeper.hpp"
 #include "covey/core/linearizable/splits/partition_splits.hpp"
 #include "covey/core/linearizable/transactions/participant.hpp"
-#include "covey/core/linearizable/view_executor.hpp"
+#include "covey/core/linearizable/view_source.hpp"
 
 namespace covey::core {
 
@@ -44,13 +44,6 @@ public:
   bool may_read_applied_rows() const {
     return rows_.plain_reads.is_usable();
   }
-  /// Whether other threads may read the applied rows, given a `read_basis` that
-  /// this executor has returned since this was last false.
-  bool allows_views() const;
-  /// Like `run`, this may add to the open entry. Empty unless `allows_views`.
-  std::optional<read_basis> basis_for_views(const host_context& host);
-  /// Takes it out of `x`.
-  void note_usage(read_usage& x);
   /// Of the last `run`. A batch whose results were remembered took no time.
   execution_times take_times() {
     return runner_.timer.take();
@@ -153,6 +146,9 @@ private:
   bool reads_applied_rows_ = false;
   /// Not empty: the results of the batch for a retry, without its last reply.
   std::string kept_results_;
+
+public:
+  view_source views{rows_, evictor_, splits_, options_.planted};
 };
 
 } // namespace covey::core

@@ -73,9 +73,6 @@ public:
   leader_notes& notes() {
     return notes_;
   }
-  bool has_locks() const {
-    return notes_.locks.is_in_use();
-  }
   /// The prefixes that operations have put on the garbage list, for the sweeper
   /// to take. Beyond a limit they set `leader_notes::has_garbage` instead.
   std::deque<std::string>& new_garbage() {

@@ -73,7 +73,7 @@ public:
   /// leader can run gets the status `deferred`. The results are empty if the
   /// context's meter has postponed the first item.
   /// Without a `horizon`, the reads are the plain reads of a leader that
-  /// `allows_views`, and their results need its confirmation.
+  /// allows views, and their results need its confirmation.
   std::string run(row_reader& stored, const batch& x, const host_context& host,
                   std::optional<read_horizon> horizon);
   /// Without a horizon, and with eviction: as in `leader_notes`.

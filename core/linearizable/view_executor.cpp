@@ -37,6 +37,8 @@ view_executor::view_executor() {
 void view_executor::adopt(const read_basis& basis, uint32_t space) {
   auto& context = basis_.emplace(basis).context;
   context.meter = &meter_;
+  // While clocks disagree, no read runs on a view.
+  context.clock_doubt_ms = 0;
   context.limits.bytes_returned = context.limits.bytes_read = max_reply_bytes;
   notes_.used_keys = context.eviction.is_on() ? &usage.keys : nullptr;
   space_ = space;
@@ -81,6 +83,11 @@ bool view_executor::end() {
   auto is_valid
     = db_.value().status() == operation_status::ok && rows_->is_exact();
   db_.reset();
+  // A read that met an expired key has noted its removal.
+  if (!is_valid) {
+    notes_.commands.clear();
+    notes_.changes = change_list{};
+  }
   if (is_valid && basis_.value().context.split.limits.is_automatic)
     usage.samples.push_back({notes_.key_buffer, commands_});
   return is_valid;

@@ -188,6 +188,10 @@ struct command_spec {
   command_spec with(row_function* x) const {
     return changed(&command_spec::on_rows, x);
   }
+  /// For a command without keys that has a `handler`.
+  command_spec in_scripts(pure_function* x) const {
+    return changed(&command_spec::run, x);
+  }
   command_spec with_part(part_function* x) const {
     return changed(&command_spec::on_part, x);
   }

@@ -3,9 +3,6 @@
 #include "covey/core/values/reply_parts.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cmath>
 
 namespace covey::core {
 
@@ -56,18 +53,6 @@ bool read(byte_reader& in, reply& out, int depth) {
 }
 
 } // namespace
-
-reply reply::real(double x) {
-  // Scripts mostly pass whole numbers, which are much cheaper to format.
-  constexpr double max_whole = 1e15;
-  if (x != 0 && std::abs(x) < max_whole && std::trunc(x) == x)
-    return {kind::real, 0, std::to_string(static_cast<int64_t>(x)), {}};
-  std::array<char, 32> text{};
-  auto* end = std::to_chars(text.data(), text.data() + text.size(), x,
-                            std::chars_format::general, 17)
-                .ptr;
-  return {kind::real, 0, {text.data(), end}, {}};
-}
 
 reply reply::failure(const request_failure& x) {
   auto flags = x.maybe_written ? maybe_written_bit : 0;

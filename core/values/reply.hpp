@@ -96,8 +96,6 @@ struct reply {
   static reply push(std::vector<reply> xs) {
     return {kind::push, 0, {}, std::move(xs)};
   }
-  /// With 17 significant digits, as in Redis 7.0.
-  static reply real(double x);
   static bool has_items(kind x) {
     return x >= kind::array && x <= kind::push;
   }

@@ -1,5 +1,6 @@
 #include "covey/runtime/ports/port_broker.hpp"
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/base/spare_batches.hpp"
@@ -112,7 +113,7 @@ port_broker::port_broker(caf::io::broker& self, event_loop& loop,
   host.calls().to_leaders.share();
   const auto& node = *worker_.node;
   auto date_ms = [&node] {
-    return node.expired_us() / 1000;
+    return clock_doubt_ms(node) == 0 ? node.expired_us() / 1000 : 0;
   };
   host.calls().on_views.attach({node.cluster.partition_hosts.views,
                                 node.worker.count(), date_ms, uptime_us});

@@ -129,6 +129,9 @@ struct port : keyspace_host {
   const core::client_memory& memory() const override {
     return budget;
   }
+  core::time_slicer& slicer() override {
+    CAF_FAIL("only reads on a view need the slicer");
+  }
   request_meter& meter() override {
     return accounts.of_worker(0);
   }

@@ -28,7 +28,7 @@ public:
 private:
   template <class Service>
   static size_t index_of() {
-    static const size_t result = type_count_++;
+    static const size_t result = type_count++;
     return result;
   }
   void add(size_t index, void* service) {
@@ -37,7 +37,7 @@ private:
     by_index_[index] = service;
   }
 
-  static inline std::atomic<size_t> type_count_{0};
+  static inline std::atomic<size_t> type_count{0};
   std::vector<void*> by_index_;
 };
 

@@ -205,6 +205,13 @@ void wait(redis_call& call) {
   call.done(synced_replicas(call));
 }
 
+/// No replica has the writes of a script that is still running.
+reply wait_in_script(const core::command_call& x) {
+  return core::to_integer(x.arguments[1]) && core::to_integer(x.arguments[2])
+           ? reply::integer(0)
+           : reply::error(core::not_an_integer);
+}
+
 void waitaof(redis_call& call) {
   auto local = core::to_integer(call.arguments[1]);
   auto replicas = synced_replicas(call);
@@ -263,7 +270,7 @@ void add_connection_commands(command_rows& out) {
      {"acl", -2, flag::has_password, acl},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
      // Both follow the earlier writes, and are allowed in a transaction.
-     {"wait", 3, flag::spans_workers, wait},
+     row{"wait", 3, flag::spans_workers, wait}.in_scripts(wait_in_script),
      {"waitaof", 4, flag::spans_workers, waitaof},
      {"reset", 1,
       flag::exclusive | flag::no_auth | flag::no_queue | flag::while_subscribed,

@@ -205,11 +205,18 @@ reply run_code(core::database& db, const core::command_spec& spec,
 }
 
 /// The partition's catalog. Null if the operation has failed.
-std::shared_ptr<const function_index> stored_functions(core::database& db) {
+std::shared_ptr<const function_index>
+stored_functions(core::database& db, std::string_view name,
+                 std::string_view sent_sha) {
   using index_ptr = std::shared_ptr<const function_index>;
   auto& cached = db.notes().private_value;
-  if (const auto* known = std::any_cast<index_ptr>(&cached))
-    return *known;
+  if (const auto* known = std::any_cast<index_ptr>(&cached)) {
+    // It may come from a pending write, which a plain read must not see.
+    const auto* found = (*known)->find(name);
+    if (!db.notes().hides_pending_writes
+        || (found != nullptr && found->library->sha == sent_sha))
+      return *known;
+  }
   auto head = core::function_store::find_catalog(db);
   if (db.status() != core::operation_status::ok)
     return nullptr;
@@ -225,10 +232,9 @@ std::shared_ptr<const function_index> stored_functions(core::database& db) {
 reply run_current_function(core::database& db, const core::command_spec& spec,
                            const core::command_line& arguments,
                            const script_code& sent) {
-  auto functions = stored_functions(db);
-  const auto* found = functions != nullptr
-                        ? functions->find(arguments.back().substr(1))
-                        : nullptr;
+  auto name = arguments.back().substr(1);
+  auto functions = stored_functions(db, name, sent.sha);
+  const auto* found = functions != nullptr ? functions->find(name) : nullptr;
   if (found == nullptr)
     return reply::error(no_such_function);
   const auto& library = *found->library;

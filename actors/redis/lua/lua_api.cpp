@@ -4,6 +4,7 @@
 #include "covey/actors/redis/lua/lua_sandbox.hpp"
 #include "covey/actors/redis/lua/lua_sink.hpp"
 #include "covey/actors/redis/lua/lua_values.hpp"
+#include "covey/core/linearizable/rows/sorted_sets/scores.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -29,7 +30,7 @@ int raise(lua_State* lua, const char* text) {
 
 /// Lua would round a number to 14 digits.
 std::string_view number_text(double x, std::array<char, 32>& buffer) {
-  auto text = reply::real(x).text;
+  auto text = core::sorted_sets::double_text(x);
   return {buffer.data(), text.copy(buffer.data(), buffer.size())};
 }
 

@@ -52,7 +52,7 @@ redis_session::redis_session(const services& worker,
     worker_(worker), state_(std::move(state)), limits_(limits),
     parser_(limits) {
   state_->opened_us = state_->active_us = host_.now_us();
-  worker.clients.add(state_->client.id, *this);
+  worker.clients.add(state_->client.id, link_);
   ++worker.monitor.statistics.connections;
 }
 
@@ -101,24 +101,6 @@ size_t redis_session::protocol_bytes() const {
   return state_->parsed_bytes + state_->multi.bytes()
          + state_->client.name.size()
          + state_->watched.size() * watched_key_bytes;
-}
-
-void redis_session::send_ahead(const reply& x) {
-  unsent().append_with([&](std::string& out) {
-    write_reply(x, state_->client.protocol, out);
-  });
-}
-
-bool redis_session::is_at_rest() const {
-  return is_idle() && input_bytes() == 0 && state_->parsed_bytes == 0
-         && !state_->multi.is_open() && state_->watched.size() == 0;
-}
-
-client_buffers redis_session::buffers() const {
-  const auto& multi = state_->multi;
-  return {input_bytes(), replies().output.size(), multi.bytes(),
-          memory_bytes() + backlog(),
-          multi.is_open() ? std::optional{multi.size()} : std::nullopt};
 }
 
 void redis_session::end_input() {
@@ -259,6 +241,13 @@ void redis_session::run(redis_request& request, running_command& command) {
     command.access = *command.claim.access;
     return worker_.runner.run_single_key_call(*state_, request, command);
   }
+  run_in_port(request, command);
+}
+
+void redis_session::run_in_port(redis_request& request,
+                                running_command& command) {
+  const auto& spec = *request.spec;
+  auto& started = command.started;
   is_short_step = false;
   summarize_command(spec, request.arguments, command.summary);
   if (started.is_rejected) {
@@ -299,11 +288,14 @@ void redis_session::end_command(running_command& command, const reply& x,
   order_.end(number, command.claim);
   auto is_early = command.replies_early;
   auto is_muted = command.skips_reply || state_->client.wants_no_replies;
-  auto earlier = std::move(command.early_replies);
+  std::optional<std::string> earlier;
+  if (!command.early_replies.empty())
+    earlier = std::move(command.early_replies);
   worker_.slots.release(command);
+  auto before = earlier ? std::string_view{*earlier} : std::string_view{};
   if (!is_early)
-    return is_muted ? finish(number, no_reply(), {}, earlier)
-                    : finish(number, x, body, earlier);
+    return is_muted ? finish(number, no_reply(), {}, before)
+                    : finish(number, x, body, before);
   if (x.is_error())
     ++activity().failed;
   if (!is_muted && !is_no_reply(x))

@@ -8,6 +8,7 @@
 #include "covey/actors/redis/session/command_gate.hpp"
 #include "covey/actors/redis/session/command_observers.hpp"
 #include "covey/actors/redis/session/script_lookup.hpp"
+#include "covey/actors/redis/session/session_link.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
 #include <memory>
@@ -18,9 +19,7 @@ namespace covey::redis {
 
 /// Commands that access no data, such as PING, do not count as requests in its
 /// `activity`.
-class redis_session final : public port_session,
-                            public client_link,
-                            command_owner {
+class redis_session final : public port_session, command_owner {
 public:
   /// The parts of its worker that a session uses. All outlive the session.
   struct services {
@@ -44,32 +43,11 @@ public:
                 std::function<void()> on_output);
   ~redis_session() override;
 
-  connection_state& state() override {
+  connection_state& state() {
     return *state_;
   }
-  std::shared_ptr<client_link> retain() override {
-    return {shared_from_this(), this};
-  }
-  void send_ahead(const core::reply& x) override;
-  void deliver(core::shared_message_ptr message) override {
-    if (state_->held_messages)
-      state_->held_messages->push_back(std::move(message));
-    else
-      deliver_shared(std::move(message));
-  }
-  size_t backlog() const override {
-    return replies().output.backlog();
-  }
-  bool has_answered(uint64_t end) const override {
-    return replies().first() >= end;
-  }
-  bool is_at_rest() const override;
-  client_buffers buffers() const override;
-  void set_label(client_label which, std::string_view text) override {
-    activity().labels.set(which, text);
-  }
-  void kill(std::string_view why) override {
-    port_session::kill(why);
+  redis_client& client() {
+    return state_->client;
   }
   // Both end a blocking command, so that it takes no element that may be lost.
   void end_input() override;
@@ -104,6 +82,8 @@ private:
   /// Starts `held_`.
   void start(command_claim& claim, reply_queue& replies);
   void run(redis_request& request, running_command& command);
+  /// Any command but a call on one key.
+  void run_in_port(redis_request& request, running_command& command);
   void end_command(running_command& command, const core::reply& x,
                    reply_bytes body, uint64_t now_us) override;
   void finish(uint64_t number, const core::reply& x, reply_bytes body,
@@ -125,6 +105,7 @@ private:
   rate_pause pause_{*this};
   script_lookup scripts_{host_, worker_.scripts, worker_.functions, *this};
   command_accounts accounts_{host_};
+  session_link link_{*this, *state_};
 };
 
 } // namespace covey::redis

@@ -70,7 +70,7 @@ bool hold_element(database& db, size_t bytes) {
   return db.status() == operation_status::ok;
 }
 
-void obey(work_meter::verdict x, database& db) {
+[[gnu::noinline]] void obey(work_meter::verdict x, database& db) {
   if (x == work_meter::verdict::postpone)
     db.fail(operation_status::postponed, {});
   else if (x != work_meter::verdict::proceed)
@@ -136,7 +136,8 @@ bool database::count_read(size_t bytes) {
   return status_ == operation_status::ok;
 }
 
-std::optional<std::string_view> database::get_row(std::string_view key) {
+[[gnu::flatten]] std::optional<std::string_view>
+database::get_row(std::string_view key) {
   if (status_ != operation_status::ok)
     return std::nullopt;
   auto result = layer_.get(key);
@@ -388,7 +389,13 @@ void database::remove(std::string_view key, const key_head& old,
 void database::clear() {
   if (!notes_.locks.drain())
     return fail(operation_status::locked, {});
-  if (totals_.keys == 0)
+  // The private key is no client's data, so it survives.
+  auto was_hidden = std::exchange(hides_private_key, false);
+  auto kept = context_.serves(context_.slot_for(private_key), private_key)
+                ? find(private_key)
+                : std::nullopt;
+  hides_private_key = was_hidden;
+  if (totals_.keys == (kept ? 1 : 0))
     return;
   add_garbage(row_key::data(totals_.generation++));
   notes_.is_key_checked = false;
@@ -397,6 +404,10 @@ void database::clear() {
   notes_.watches.flushed();
   if (context_.records_changes)
     notes_.changes.add({});
+  hides_private_key = false;
+  if (kept && kept->collection == 0)
+    store(private_key, std::move(*kept), std::nullopt);
+  hides_private_key = was_hidden;
 }
 
 key_head database::new_collection(value_kind kind) {

@@ -141,8 +141,8 @@ std::string head_at(uint32_t generation, std::string_view place) {
   return (data(generation) + 'h').append(place);
 }
 
-void assign_head(std::string& result, uint32_t generation, uint32_t slot,
-                 std::string_view key) {
+[[gnu::flatten]] void assign_head(std::string& result, uint32_t generation,
+                                  uint32_t slot, std::string_view key) {
   result.clear();
   byte_writer out{result};
   write_kind_prefix(out, generation, 'h');

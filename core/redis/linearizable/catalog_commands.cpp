@@ -72,14 +72,4 @@ std::optional<key_head> find_catalog(database& db) {
   return serves_catalog(db) ? db.find(private_key) : std::nullopt;
 }
 
-void clear_all_but_catalog(database& db) {
-  auto functions = find_catalog(db);
-  if (functions && db.totals().keys == 1)
-    return;
-  db.clear();
-  private_access access{db};
-  if (functions && functions->collection == 0)
-    db.store(private_key, std::move(*functions), std::nullopt);
-}
-
 } // namespace covey::core::function_store

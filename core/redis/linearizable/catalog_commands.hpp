@@ -21,8 +21,6 @@ void add_catalog_commands(std::vector<command_spec>& out);
 
 /// Whether the key belongs to this partition.
 bool serves_catalog(const database& db);
-/// FLUSHDB.
-void clear_all_but_catalog(database& db);
 /// The key's head, if this partition has it.
 std::optional<key_head> find_catalog(database& db);
 

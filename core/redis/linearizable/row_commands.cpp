@@ -303,7 +303,7 @@ reply flushdb(database& db, const command_line& line) {
   auto mode = line.size() == 2 ? lower(line[1]) : "";
   if (line.size() != 1 && mode != "async" && mode != "sync")
     return reply::error(syntax_error);
-  function_store::clear_all_but_catalog(db);
+  db.clear();
   return reply::ok();
 }
 

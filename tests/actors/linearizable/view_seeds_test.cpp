@@ -250,7 +250,7 @@ CAF_TEST(a confirmed view has all acknowledged writes of one moment) {
   CAF_CHECK_GREATER(reads, 100 * count);
 }
 
-COVEY_FULL_RUN_TEST(the seeds find each bug of the views) {
+CAF_TEST(the seeds find each bug of the views) {
   CAF_CHECK(is_found(planted_bug::publish_view_late, "missed"));
   CAF_CHECK(is_found(planted_bug::keep_view_after_write_out, "mixed"));
   CAF_CHECK(is_found(planted_bug::publish_view_with_locks, "missed"));

@@ -126,12 +126,14 @@ CAF_TEST(many keys do not multiply the work of a combination) {
   call({"sadd", "long", std::string(1 << 20, '1')});
   procedure_table procedures;
   procedures.add(row_procedure("bitop", on_rows::bitop));
-  procedures.add(row_procedure("sdiff", [](database& db, const line& x) {
-    return on_rows::combine(set_operation::difference, db, x);
-  }));
-  procedures.add(row_procedure("sinter", [](database& db, const line& x) {
-    return on_rows::combine(set_operation::intersection, db, x);
-  }));
+  procedures.add(
+    row_procedure("sdiff", [](database& db, const command_line& x) {
+      return on_rows::combine(set_operation::difference, db, x);
+    }));
+  procedures.add(
+    row_procedure("sinter", [](database& db, const command_line& x) {
+      return on_rows::combine(set_operation::intersection, db, x);
+    }));
   options.procedures = &procedures;
   // These would take minutes if each key cost a pass over the first one.
   auto with_keys = [this](line command, const char* key) {

@@ -27,12 +27,13 @@ struct fixture : test::executor_fixture {
     limits.operation_us = 1'000'000;
     context.meter = &meter;
     procedures = redis_data_procedures();
-    procedures.add(row_procedure("script", [](database& db, const line& x) {
-      db.context().meter->begin_script();
-      for (int i = 0; i < std::stoi(x[2]); ++i)
-        test::call_on_rows(db, {"incr", x[1].substr(0, 1)});
-      return reply::integer(static_cast<int64_t>(x[1].size()));
-    }));
+    procedures.add(
+      row_procedure("script", [](database& db, const command_line& x) {
+        db.context().meter->begin_script();
+        for (int i = 0; i < std::stoi(std::string{x[2]}); ++i)
+          test::call_on_rows(db, {"incr", std::string{x[1].substr(0, 1)}});
+        return reply::integer(static_cast<int64_t>(x[1].size()));
+      }));
     options.procedures = &procedures;
   }
 

@@ -7,8 +7,6 @@
 
 #include <caf/test/unit_test.hpp>
 
-#include <cmath>
-#include <cstdio>
 #include <random>
 
 namespace short_path_test {
@@ -114,15 +112,6 @@ CAF_TEST(a pipeline view accepts and reads what the full decoder does) {
       CAF_FAIL("pipeline " << i);
   }
   CAF_CHECK_GREATER(references, 100U);
-}
-
-CAF_TEST(whole numbers have the text of other real numbers) {
-  for (double x : {0.0, -0.0, 1.0, -7.0, 0.5, 1e15 - 1, 1e15, -1e15, 1e17,
-                   1700000000000.0, HUGE_VAL}) {
-    std::array<char, 32> text{};
-    std::snprintf(text.data(), text.size(), "%.17g", x);
-    CAF_CHECK_EQUAL(reply::real(x).text, std::string{text.data()});
-  }
 }
 
 CAF_TEST(only letters of a procedure name may differ in case) {

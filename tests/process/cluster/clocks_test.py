@@ -130,6 +130,10 @@ class MissingClocksTest(MergeableCase):
                 put = "--keyspace", keyspace, "put", f"{name}put", "v", "--ttl-s", 600
                 self.done(cluster.covey(*put, via=name))
             keys += [name + x for x in ("set", "later", "at", "put")]
+            # A script runs at the leader, and a plain read may run on its view.
+            at_leader = client(f"EVAL return(redis.call('ttl',KEYS[1])) 1 {name}set")
+            for _ in range(100):
+                self.assertAlmostEqual(client(f"TTL {name}set"), at_leader, delta=300)
         start("n3")
         client = self.client(cluster["n3"])
         for database, keyspace in enumerate(policies):

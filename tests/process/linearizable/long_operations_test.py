@@ -16,6 +16,7 @@ from tests.harness.linearizable_case import (
     LinearizableCase,
 )
 from tests.harness.redis_case import reply_or_error
+from tests.harness.resp import Connection
 
 BACKLOG = 100_000
 # The steps with which a queue moves all its delayed jobs at once.
@@ -63,6 +64,19 @@ class ClusterTest(LongCase):
             self.assertEqual(waiting.result(), "v")
         self.assertEqual(self.client().keys(), [])
         wait_until(lambda: self.total("raft.long_operations") > 0, WAIT_SECONDS, "it is counted")
+
+    def test_a_client_that_begins_to_track_beside_a_long_write_keeps_no_old_value(self) -> None:
+        self.client().set("k", "old")
+        script = "for i = 1, 1e8 do end return redis.call('set', 'k', 'new')"
+        with ThreadPoolExecutor() as pool, Connection(self.ports["n2"], WAIT_SECONDS) as tracker:
+            written = pool.submit(self.client("n1").eval, script, 0)
+            time.sleep(0.1)
+            tracker.run_pipeline([["HELLO", 3], ["SELECT", DEFAULT]])
+            self.assertEqual(tracker.run(["CLIENT", "TRACKING", "ON"]), "+OK")
+            value = tracker.run(["GET", "k"])
+            written.result()
+            if value == b"old":
+                self.assertIn("invalidate", str(tracker.read()))
 
     def test_one_script_moves_a_backlog_of_similar_jobs(self) -> None:
         client = self.client()

@@ -1,13 +1,14 @@
 """FUNCTION and FCALL reply as in Valkey 9, and the libraries are as durable as the data."""
 
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import ssl
 import tempfile
 from typing import Any
 
-from tests.harness import skips
+from tests.harness import memcached, skips
 from tests.harness.cluster import COVEY, Certificates, Cluster, ProcessTest, run_program, wait_until
 from tests.harness.programs import REJECTED
 from tests.harness.redis_case import with_redis
@@ -106,6 +107,8 @@ class FunctionsTest(FunctionsCase):
         )
         lines = [["FUNCTION", "LOAD", x] for x in (LIBRARY, LIBRARY, *BAD_LIBRARIES)]
         lines += [["FUNCTION", "LOAD", "REPLACE", LIBRARY], ["EVAL", "return 1", "1", "secret"]]
+        for body in "redis.call('wait', 0, 0)", "redis.call('echo', 0.1)":
+            lines.append(["EVAL", f"return {body}", "0"])
         lines += [line.split() for line in calls.split(";")]
         valkey = self.enterContext(Connection(start_valkey(self.addCleanup)))
         both = (without_wording(x.run_pipeline(lines)) for x in (valkey, self.connect("n2")))
@@ -203,7 +206,7 @@ class FunctionsTest(FunctionsCase):
             client = self.connect("n1", database)
             client.run(["FUNCTION", "LOAD", "REPLACE", constant("f", 7)])
             other = f"{{{CATALOG}}}other"
-            for words, expected in (
+            steps: list[tuple[list[Any], Any]] = [
                 (["GET", CATALOG], "$-1"),
                 (["DEL", CATALOG], ":0"),
                 (["EVAL", "return redis.call('unlink', KEYS[1])", 1, CATALOG], ":0"),
@@ -213,7 +216,8 @@ class FunctionsTest(FunctionsCase):
                 (["RENAME", other, CATALOG], "+OK"),
                 (["GETDEL", CATALOG], b"mine"),
                 (["DBSIZE"], ":0"),
-            ):
+            ]
+            for words, expected in steps:
                 self.assertEqual(client.run(words), expected, words)
             self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)
 
@@ -227,6 +231,21 @@ class FunctionsTest(FunctionsCase):
 
 
 class TenantsTest(ProcessTest):
+    def test_a_flush_through_the_memcached_port_keeps_the_libraries(self) -> None:
+        cluster = Cluster(1, KEYSPACES)
+        self.own(cluster)
+        port = with_redis(cluster)["n1"]
+        memcached.add_ports(cluster)
+        cluster.start()
+        client = self.enterContext(Connection(port, WAIT_SECONDS))
+        wait_until(lambda: client.run(["SET", "k", "v"]) == "+OK", WAIT_SECONDS, "a leader")
+        client.run(["FUNCTION", "LOAD", constant("f", 1)])
+        with contextlib.closing(memcached.Connection(memcached.port_of(cluster["n1"]))) as other:
+            other.socket.sendall(b"flush_all\r\n")
+            self.assertEqual(other.line().strip(), b"OK")
+        self.assertEqual(client.run(["DBSIZE"]), ":0")
+        self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)
+
     def test_a_user_changes_no_library_in_a_database_that_it_may_not_write(self) -> None:
         certificates = Certificates(only_good=True)
         self.addCleanup(certificates.close)

@@ -49,7 +49,7 @@ struct fixture : test::executor_fixture {
       command_list{command_mode::atomic, {}, {{"incr", "n"}, command}});
   }
 
-  static reply sunion(database& db, const line& x) {
+  static reply sunion(database& db, const command_line& x) {
     return on_rows::combine(set_operation::union_of, db, x);
   }
 
