@@ -108,7 +108,8 @@ CAF_TEST(
   CAF_CHECK(x.fill(4) > 0.1 && x.fill(4) < crowded_fill);
   CAF_CHECK_EQUAL(epoch_hash(decode_epoch(encode(x.now())).value()),
                   epoch_hash(x.now()));
-  CAF_CHECK_EQUAL(cache_members(x.now())[4].ring_share, full_ring_share);
+  auto for_caches = cache_members(x.now());
+  CAF_CHECK_EQUAL(for_caches[4].ring_share, full_ring_share);
   x.capacities[4] = 1000 * mb;
   x.balance();
   CAF_CHECK_EQUAL(x.view().at(4).ring_share, full_ring_share);
