@@ -268,9 +268,10 @@ CAF_TEST(one full disk gives up slots and two need a new node) {
 CAF_TEST(a lowered limit counts only if all members have it) {
   const std::string name = "limits.siblings";
   lowered_limits own{{{name, "8"}}, {{name, "64"}}};
-  CAF_CHECK_EQUAL(
-    highest_limits(own, {own.values, {{name, "10"}}}).implied.at(name), "10");
-  CAF_CHECK_EQUAL(highest_limits(own, {own.values, {}}).implied.at(name), "64");
+  auto all_lowered = highest_limits(own, {own.values, {{name, "10"}}});
+  CAF_CHECK_EQUAL(all_lowered.implied.at(name), "10");
+  auto one_lowered = highest_limits(own, {own.values, {}});
+  CAF_CHECK_EQUAL(one_lowered.implied.at(name), "64");
 }
 
 CAF_TEST(the size of a change counts slots and partitions) {
