@@ -95,7 +95,12 @@ class UnequalDisksTest(ProcessTest):
             return [x["membership"] for x in now["members"] if x["name"] == "n5"] == ["member"]
 
         wait_until(has_joined, WAIT_SECONDS, "the other node joins")
-        self.assertIn("n4 would need", json.dumps(cluster.status("n1")["warnings"]))
+
+        def warnings():
+            return json.dumps(cluster.status("n1")["warnings"])
+
+        # The planner looks at n4 again once the other join has ended.
+        wait_until(lambda: "n4 would need" in warnings(), WAIT_SECONDS, "the status names n4")
         small.resize_disk(1000)
         cluster.wait_for_members(5)
         wait_until(lambda: "n4" in cluster.voters().get("default", ()), WAIT_SECONDS, "its copy")
