@@ -165,6 +165,13 @@ function(covey_unity target)
         ${PROJECT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_cold${unit}_cxx.cxx
         PROPERTIES COMPILE_OPTIONS -O1)
     endif()
+    # In so large a unit, GCC would stop inlining before it has reached the smallest functions.
+    # The other libraries would take half as long again to compile, for little gain.
+    if(NOT COVEY_SANITIZE AND target MATCHES "^covey_(core|storage|ports|redis)")
+      set_source_files_properties(
+        ${PROJECT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_hot${unit}_cxx.cxx
+        PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=200>)
+    endif()
   endforeach()
 endfunction()
 

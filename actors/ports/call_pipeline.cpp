@@ -114,8 +114,12 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
     auto& lane = *std::exchange(next, next->next);
     auto count = std::min(lane.sent, replies.remaining());
     // A reply may start further calls, which join this lane.
-    for (size_t i = 0; i < count; ++i)
-      replies.finish_next(lane.calls.pop_front());
+    for (auto left = count; left > 0; --left) {
+      auto& x = lane.calls.pop_front();
+      x.is_followed = left > 1 && x.caller != nullptr
+                      && lane.calls.first()->caller == x.caller;
+      replies.finish_next(x);
+    }
     lane.must_send_sources = count < lane.sent;
     // If the leader has stopped early, the calls of other connections must not
     // come first again.

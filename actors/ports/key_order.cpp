@@ -1,7 +1,5 @@
 #include "covey/actors/ports/key_order.hpp"
 
-#include "covey/core/base/hash.hpp"
-
 #include <utility>
 
 namespace covey {
@@ -18,20 +16,14 @@ void for_each_hash(const key_order::claim& x, F f) {
 
 } // namespace
 
-void key_order::claim::add(std::string_view key) {
-  if (how != rule::by_key && how != rule::batched)
-    return;
+void key_order::claim::add_hash(uint64_t hash) {
   if (first)
-    others.push_back(core::hash64(key));
+    others.push_back(hash);
   else
-    first = core::hash64(key);
+    first = hash;
 }
 
-bool key_order::may_start(const claim& x) const {
-  if (x.how == rule::none || running_ == 0)
-    return true;
-  if (has_lone_command_ || x.how == rule::alone)
-    return false;
+bool key_order::are_keys_free(const claim& x) const {
   auto result = true;
   for_each_hash(x, [&](uint64_t hash) {
     const auto* held = only_key_ == hash ? &only_hold_ : holds_.find(hash);
@@ -41,12 +33,7 @@ bool key_order::may_start(const claim& x) const {
   return result;
 }
 
-void key_order::begin(const claim& x) {
-  if (x.how == rule::none)
-    return;
-  COVEY_CHECK(!has_lone_command_);
-  ++running_;
-  has_lone_command_ = x.how == rule::alone;
+void key_order::hold_keys(const claim& x) {
   if (running_ == 1 && x.others.empty()) {
     only_key_ = x.first;
     only_hold_ = {1, x.writes ? 1U : 0U, x.how == rule::batched};
@@ -62,12 +49,7 @@ void key_order::begin(const claim& x) {
   });
 }
 
-void key_order::end(const claim& x) {
-  if (x.how == rule::none)
-    return;
-  COVEY_CHECK(running_ > 0);
-  --running_;
-  has_lone_command_ = false;
+void key_order::release_keys(const claim& x) {
   if (only_key_)
     return only_key_.reset();
   for_each_hash(x, [&](uint64_t hash) {

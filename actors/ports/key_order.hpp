@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/check.hpp"
 #include "covey/core/base/flat_table.hpp"
+#include "covey/core/base/hash.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -30,7 +32,11 @@ public:
 
   /// What one command needs. It must not change between `begin` and `end`.
   struct claim {
-    void add(std::string_view key);
+    void add(std::string_view key) {
+      if (how == rule::by_key || how == rule::batched)
+        add_hash(core::hash64(key));
+    }
+    void add_hash(uint64_t hash);
 
     rule how = rule::none;
     bool writes = false;
@@ -39,9 +45,30 @@ public:
     std::vector<uint64_t> others{};
   };
 
-  bool may_start(const claim& x) const;
-  void begin(const claim& x);
-  void end(const claim& x);
+  bool may_start(const claim& x) const {
+    if (x.how == rule::none || running_ == 0)
+      return true;
+    return !has_lone_command_ && x.how != rule::alone
+           && (!x.first || are_keys_free(x));
+  }
+  void begin(const claim& x) {
+    if (x.how == rule::none)
+      return;
+    COVEY_CHECK(!has_lone_command_);
+    ++running_;
+    has_lone_command_ = x.how == rule::alone;
+    if (x.first)
+      hold_keys(x);
+  }
+  void end(const claim& x) {
+    if (x.how == rule::none)
+      return;
+    COVEY_CHECK(running_ > 0);
+    --running_;
+    has_lone_command_ = false;
+    if (x.first)
+      release_keys(x);
+  }
 
 private:
   struct hold {
@@ -50,8 +77,13 @@ private:
     bool is_batched = false;
   };
 
+  // These are for a claim with keys.
+  bool are_keys_free(const claim& x) const;
+  void hold_keys(const claim& x);
+  void release_keys(const claim& x);
+
   core::flat_table<hold, 2 << 10> holds_;
-  /// In place of `holds_` while a command with one key has run by itself.
+  /// In place of `holds_` while only one key is held, by one command.
   std::optional<uint64_t> only_key_;
   hold only_hold_;
   uint32_t running_ = 0;

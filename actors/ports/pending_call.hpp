@@ -82,6 +82,8 @@ struct pending_call {
   /// Both only in a linearizable keyspace.
   call_messages messages = call_messages::none;
   std::vector<call_source> sources;
+  /// May be null. See `is_followed`.
+  const void* caller = nullptr;
 
   // The keyspace client sets the rest.
   bool has_leader = false;
@@ -91,6 +93,9 @@ struct pending_call {
   pending_call* next = nullptr;
   /// How long its executor has run it, once it has finished. 0: not measured.
   uint64_t execution_ns = 0;
+  /// Another call of the same `caller` finishes right after this one. The
+  /// caller resets it before it reuses the object.
+  bool is_followed = false;
 };
 
 } // namespace covey

@@ -126,10 +126,14 @@ protected:
   /// Called before new input is parsed, and after output was sent.
   virtual void on_transfer(size_t /*received*/, size_t /*sent*/) {}
 
-  /// As `reply_queue::complete`. Then starts the commands that have waited.
+  /// As `reply_queue::complete`. Then starts the commands that have waited,
+  /// unless the caller promises that another call follows at once.
   template <class Write>
-  void complete(uint64_t number, Write write) {
-    if (replies_.complete(number, write))
+  void complete(uint64_t number, Write write, bool is_followed = false) {
+    has_new_output_ |= replies_.complete(number, write);
+    if (is_followed)
+      return;
+    if (std::exchange(has_new_output_, false))
       on_output_();
     pump();
   }
@@ -155,6 +159,7 @@ private:
   /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
   bool is_feeding_ = false;
+  bool has_new_output_ = false;
   std::optional<std::string_view> kill_reason_;
 };
 

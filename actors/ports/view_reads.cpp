@@ -61,13 +61,13 @@ view_reads::reply_group& view_reads::group_for(const pending_call& first,
 
 bool view_reads::run(call_lane& from, reply_group& to) {
   auto date_ms = node_.date_ms();
-  if (date_ms == 0)
+  if (!date_ms)
     return false;
   auto is_timed = untimed_series_++ % series_per_timing == 0;
   auto began_us = is_timed ? node_.now_us() : 0;
   auto start = to.replies.size();
   size_t calls = 0;
-  executor_.begin(*view_.rows, date_ms, host_.random());
+  executor_.begin(*view_.rows, *date_ms, host_.random());
   uint64_t deadline_us = 0;
   auto is_slow = false;
   for (const auto* x = from.calls.first(); x != nullptr && !is_slow;

@@ -7,6 +7,7 @@
 #include "covey/actors/ports/call_pipeline.hpp"
 
 #include <array>
+#include <optional>
 #include <vector>
 
 namespace covey {
@@ -19,8 +20,8 @@ public:
   struct node_access {
     std::shared_ptr<node_views> views;
     uint32_t workers = 1;
-    /// The time by which keys expire, or 0 while the clocks disagree.
-    std::function<uint64_t()> date_ms;
+    /// The time by which keys expire, or nothing while the clocks disagree.
+    std::function<std::optional<uint64_t>()> date_ms;
     /// Monotonic and exact.
     std::function<uint64_t()> now_us;
   };

@@ -46,7 +46,9 @@ bool read_patch(client& kv, const record_scan::source& from,
                 const std::function<void(const backup_row&)>& f) {
   auto row = row_at(place);
   row.part = first_patch_part;
-  auto spans = changed.spans.spans();
+  auto all = changed.spans.spans();
+  std::deque<core::element_span> spans{std::make_move_iterator(all.begin()),
+                                       std::make_move_iterator(all.end())};
   scan_cursor cursor{row.slot, row.key, first_patch_cursor};
   for (;; ++row.part) {
     auto page = read_piece(kv, from, cursor, spans);

@@ -111,9 +111,7 @@ void leader_rows::finish(database& db) {
   if (db.status() == operation_status::ok)
     keep(db);
   notes_.takes.clear();
-  notes_.command.clear();
-  if (!notes_.commands.empty())
-    notes_.commands.clear();
+  notes_.command = {};
   if (db.context().records_changes)
     notes_.changes = change_list{};
 }

@@ -84,10 +84,8 @@ bool view_executor::end() {
     = db_.value().status() == operation_status::ok && rows_->is_exact();
   db_.reset();
   // A read that met an expired key has noted its removal.
-  if (!is_valid) {
-    notes_.commands.clear();
+  if (!is_valid)
     notes_.changes = change_list{};
-  }
   if (is_valid && basis_.value().context.split.limits.is_automatic)
     usage.samples.push_back({notes_.key_buffer, commands_});
   return is_valid;

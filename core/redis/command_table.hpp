@@ -24,9 +24,16 @@ public:
   }
 
 private:
+  struct named_row {
+    /// Equal words mean equal names, if these are short.
+    uint64_t word = 0;
+    const command_spec* row = nullptr;
+  };
+
   std::vector<command_spec> rows_;
   /// A hash table with linear probing. Its size is a power of two.
-  std::vector<const command_spec*> by_name_;
+  std::vector<named_row> by_name_;
+  size_t mask_ = 0;
 };
 
 } // namespace covey::core

@@ -1,5 +1,6 @@
 #include "covey/core/redis/resp_writer.hpp"
 
+#include "covey/core/base/string_room.hpp"
 #include "covey/core/values/reply_parts.hpp"
 
 #include <algorithm>
@@ -11,8 +12,6 @@ namespace covey::core {
 
 namespace {
 
-/// Up to this size, a text is appended together with its header and line end.
-constexpr size_t max_short_text = 256;
 constexpr size_t max_header = 24;
 
 char* put_line_end(char* to) {
@@ -45,19 +44,15 @@ void write_size(char sign, Number n, std::string& out) {
 }
 
 void write_string(char sign, std::string_view text, std::string& out) {
-  if (text.size() <= max_short_text) {
-    std::array<char, max_header + max_short_text + 2> whole;
-    auto* end = put_header(sign, text.size(), whole.data());
-    end = put_line_end(std::copy(text.begin(), text.end(), end));
-    out.append(whole.data(), static_cast<size_t>(end - whole.data()));
-    return;
+  auto most = max_header + text.size() + 2;
+  auto* to = extend_in_place(out, most);
+  if (to == nullptr) {
+    out.reserve(out.size() + most);
+    to = extend_in_place(out, most);
   }
-  write_size(sign, text.size(), out);
-  // Otherwise the line end could make the buffer grow, and copy the text again.
-  if (auto size = out.size() + text.size() + 2; size > out.capacity())
-    out.reserve(size);
-  out += text;
-  out += "\r\n";
+  to = put_header(sign, text.size(), to);
+  to = put_line_end(std::copy(text.begin(), text.end(), to));
+  set_string_size(out, static_cast<size_t>(to - out.data()));
 }
 
 void write_scalar(reply::kind what, int64_t number, std::string_view text,

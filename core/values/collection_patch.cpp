@@ -12,12 +12,17 @@ namespace {
 constexpr std::string_view patch_magic{"\x00\xc0\x7e\x59\xfe\x1d\x01\x00\xff",
                                        9};
 
+bool has_one_element(const element_span& x) {
+  return x.end.size() == x.first.size() + 1 && x.end.back() == '\0'
+         && x.end.compare(0, x.first.size(), x.first) == 0;
+}
+
 void write_element_changes(byte_writer& out, const element_changes& x) {
   out.varint(x.old_first);
   out.varint(x.spans.size());
   for (const auto& span : x.spans) {
     out.bytes(span.first);
-    out.bytes(span.end == span.first + '\0' ? std::string_view{} : span.end);
+    out.bytes(has_one_element(span) ? std::string_view{} : span.end);
   }
 }
 
@@ -52,7 +57,9 @@ std::string element_key(value_kind kind, std::string_view field) {
 }
 
 element_span span_of_element(std::string_view key) {
-  return {std::string{key}, std::string{key} + '\0'};
+  element_span result{std::string{key}, std::string(key.size() + 1, '\0')};
+  key.copy(result.end.data(), key.size());
+  return result;
 }
 
 void span_set::add(element_span x) {
@@ -64,8 +71,9 @@ void span_set::add(element_span x) {
   ends_.emplace_hint(i, std::move(x.first), std::move(x.end));
 }
 
-std::deque<element_span> span_set::spans() const {
-  std::deque<element_span> result;
+std::vector<element_span> span_set::spans() const {
+  std::vector<element_span> result;
+  result.reserve(ends_.size());
   for (const auto& [first, end] : ends_)
     result.push_back({first, end});
   return result;

@@ -6,6 +6,7 @@
 #include "covey/core/values/collection.hpp"
 
 #include <deque>
+#include <vector>
 
 namespace covey::core {
 
@@ -39,7 +40,7 @@ public:
     return ends_.size();
   }
   /// In ascending order.
-  std::deque<element_span> spans() const;
+  std::vector<element_span> spans() const;
 
 private:
   std::map<std::string, std::string> ends_;
@@ -51,7 +52,7 @@ struct element_changes {
   /// Of a list: the position of its first element before the writes. The spans
   /// omit the elements that were removed from its ends.
   uint64_t old_first = 0;
-  std::deque<element_span> spans;
+  std::vector<element_span> spans;
 };
 
 std::string encode(const element_changes& x);

@@ -21,15 +21,14 @@ bool has_lower_key(const patch_item& x, const patch_item& y) {
 /// Removes what `from` has below `end`, and returns that.
 collection_patch take_below(collection_patch& from, const std::string& end) {
   collection_patch result;
-  while (!from.spans.empty() && from.spans.front().first < end) {
-    auto& span = from.spans.front();
-    if (span.end > end) {
-      result.spans.push_back({std::exchange(span.first, end), end});
-    } else {
-      result.spans.push_back(std::move(span));
-      from.spans.pop_front();
-    }
+  auto span = from.spans.begin();
+  while (span != from.spans.end() && span->first < end) {
+    if (span->end > end)
+      result.spans.push_back({std::exchange(span->first, end), end});
+    else
+      result.spans.push_back(std::move(*span++));
   }
+  from.spans.erase(from.spans.begin(), span);
   for (; !from.items.empty() && from.items.front().key < end;
        from.items.pop_front())
     result.items.push_back(std::move(from.items.front()));

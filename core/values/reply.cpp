@@ -104,7 +104,9 @@ void append_array_header(size_t count, std::string& out) {
 }
 
 std::string encode_array(size_t count, std::string_view items) {
+  constexpr size_t max_header_bytes = 11;
   std::string result;
+  result.reserve(max_header_bytes + items.size());
   append_array_header(count, result);
   result.append(items);
   return result;

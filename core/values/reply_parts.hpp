@@ -21,7 +21,7 @@ struct reply_part {
 };
 
 /// The kind of the result is no valid one if the bytes are malformed.
-inline reply_part read_reply_part(byte_reader& in) {
+[[gnu::always_inline]] inline reply_part read_reply_part(byte_reader& in) {
   using kind = reply::kind;
   auto what = kind{in.u8()};
   if (what == kind::bulk)
@@ -42,10 +42,18 @@ inline bool skip_reply(byte_reader& in, int level = 0) {
   auto x = read_reply_part(in);
   if (x.what > reply::kind::boolean || level > max_reply_levels)
     return false;
-  if (reply::has_items(x.what))
-    for (auto n = static_cast<uint64_t>(x.number); n > 0 && in.ok(); --n)
-      if (!skip_reply(in, level + 1))
-        return false;
+  if (!reply::has_items(x.what))
+    return in.ok();
+  for (auto n = static_cast<uint64_t>(x.number); n > 0 && in.ok(); --n) {
+    // Most items are strings, which need no call.
+    if (auto rest = in; level < max_reply_levels
+                        && reply::kind{rest.u8()} == reply::kind::bulk) {
+      rest.bytes();
+      in = rest;
+    } else if (!skip_reply(in, level + 1)) {
+      return false;
+    }
+  }
   return in.ok();
 }
 

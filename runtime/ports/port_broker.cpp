@@ -113,7 +113,8 @@ port_broker::port_broker(caf::io::broker& self, event_loop& loop,
   host.calls().to_leaders.share();
   const auto& node = *worker_.node;
   auto date_ms = [&node] {
-    return clock_doubt_ms(node) == 0 ? node.expired_us() / 1000 : 0;
+    return clock_doubt_ms(node) == 0 ? std::optional{node.expired_us() / 1000}
+                                     : std::nullopt;
   };
   host.calls().on_views.attach({node.cluster.partition_hosts.views,
                                 node.worker.count(), date_ms, uptime_us});

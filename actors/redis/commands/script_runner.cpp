@@ -105,6 +105,20 @@ reply survey_in_script(const core::database& db,
   return result;
 }
 
+/// A valid command that `runs_on_rows`.
+reply run_on_rows(core::database& db, const core::command_spec& command,
+                  const core::command_line& line, core::reply_sink* sink) {
+  auto result = core::on_rows::run(command, db, line, sink);
+  const auto& context = db.context();
+  if (db.status() != core::operation_status::ok)
+    result = reply::error("ERR " + db.error());
+  else if (command.has(flag::publishes) && !result.is_error()
+           && context.audience != nullptr)
+    result.number
+      = context.audience->count(context.keyspace, db.events().messages.back());
+  return result;
+}
+
 reply call_on_rows(core::database& db, const core::command_spec* command,
                    const core::command_line& line, bool reads_only,
                    core::reply_sink* sink) {
@@ -126,14 +140,7 @@ reply call_on_rows(core::database& db, const core::command_spec* command,
           || context.split.may_split))
     return reply::error("ERR a script can use this command only in a keyspace "
                         "with one partition that does not allow splits");
-  auto result = core::on_rows::run(*command, db, line, sink);
-  if (db.status() != core::operation_status::ok)
-    return reply::error("ERR " + db.error());
-  if (command->has(flag::publishes) && !result.is_error()
-      && context.audience != nullptr)
-    result.number
-      = context.audience->count(context.keyspace, db.events().messages.back());
-  return result;
+  return run_on_rows(db, *command, line, sink);
 }
 
 /// The source that the current pipeline has brought for this SHA-1.
@@ -169,10 +176,10 @@ reply run_code(core::database& db, const core::command_spec& spec,
      may_flush = script_form::of(spec).may == script_form::rights::may_flush](
       const core::command_line& line, bool reads_only, core::reply_sink* sink) {
       const auto* command = commands.find(line.front());
-      if (!may_flush && command == flush)
-        return reply::error(
-          "NOPERM FLUSHDB needs the right admin on the keyspace");
-      auto result = call_on_rows(db, command, line, reads_only, sink);
+      auto result = !may_flush && command == flush
+                      ? reply::error(
+                        "NOPERM FLUSHDB needs the right admin on the keyspace")
+                      : call_on_rows(db, command, line, reads_only, sink);
       if (db.context().over_quota != nullptr && !has_header
           && !result.is_error() && command->writes)
         db.notes().is_draining = true;
@@ -194,7 +201,8 @@ reply run_code(core::database& db, const core::command_spec& spec,
                run,
                of_reply,
                code.sha,
-               code.source});
+               code.source,
+               db.sink});
   db.notes().is_draining = false;
   if (outcome.exceeded_limit && meter != nullptr)
     core::obey(meter->check(), db);

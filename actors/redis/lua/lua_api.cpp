@@ -38,54 +38,64 @@ std::string_view number_text(double x, std::array<char, 32>& buffer) {
 /// while they are on the stack. Returns an error or null.
 const char* read_line(lua_State* lua, script_client& out) {
   auto count = static_cast<size_t>(lua_gettop(lua));
-  out.line.clear();
+  out.line.resize(count);
   if (out.numbers.size() < count)
     out.numbers.resize(count);
-  for (size_t i = 0; i < count; ++i) {
-    auto index = static_cast<int>(i) + 1;
-    auto type = lua_type(lua, index);
+  auto index = 0;
+  for (auto& argument : out.line) {
+    auto type = lua_type(lua, ++index);
     size_t size = 0;
-    if (type == LUA_TNUMBER)
-      out.line.push_back(number_text(lua_tonumber(lua, index), out.numbers[i]));
-    else if (const auto* text
-             = type == LUA_TSTRING ? lua_tolstring(lua, index, &size) : nullptr)
-      out.line.emplace_back(text, size);
-    else
+    if (type == LUA_TSTRING) {
+      const auto* text = lua_tolstring(lua, index, &size);
+      argument = {text, size};
+    } else if (type == LUA_TNUMBER) {
+      argument = number_text(lua_tonumber(lua, index),
+                             out.numbers[static_cast<size_t>(index) - 1]);
+    } else {
       return "ERR Lua redis lib command arguments must be strings or integers";
+    }
   }
   return count > 0
            ? nullptr
            : "ERR Please specify at least one argument for this redis lib call";
 }
 
-/// redis.pcall.
-int try_command(lua_State* lua) {
+/// Leaves the reply or the error on top of the stack. False if it is an error.
+bool run_command(lua_State* lua) {
   auto& x = client_of(lua);
   if (x.run == nullptr)
-    return luaL_error(lua, "a library cannot run commands while it is loaded");
+    luaL_error(lua, "a library cannot run commands while it is loaded");
   if (const auto* error = read_line(lua, x)) {
-    x.answer = reply::error(error);
-  } else {
-    // The tables of a sink, and a reply within them.
-    constexpr int sink_slots = 16;
-    luaL_checkstack(lua, sink_slots, "the command has too many arguments");
-    lua_sink sink{lua};
-    lua_sandbox::of(lua).run_without_failed_allocations([&] {
-      x.answer
-        = (*x.run)(x.line, x.reads_only, x.protocol == 2 ? &sink : nullptr);
-    });
+    push_field(lua, "err", error);
+    return false;
   }
-  if (!core::is_written(x.answer)) {
-    lua_settop(lua, 0);
-    push(lua, x.answer, x.protocol);
-  }
+  // The tables of a sink, and a reply within them.
+  static_assert(LUA_MINSTACK >= 16);
+  lua_sink sink{lua};
+  auto is_on_stack = false;
+  lua_sandbox::of(lua).run_without_failed_allocations([&] {
+    auto answer
+      = (*x.run)(x.line, x.reads_only, x.protocol == 2 ? &sink : nullptr);
+    is_on_stack = core::is_written(answer);
+    if (!is_on_stack)
+      x.answer = std::move(answer);
+  });
+  if (is_on_stack)
+    return true;
+  lua_settop(lua, 0);
+  push(lua, x.answer, x.protocol);
+  return !x.answer.is_error();
+}
+
+/// redis.pcall.
+int try_command(lua_State* lua) {
+  run_command(lua);
   return 1;
 }
 
 /// redis.call.
 int call_or_raise(lua_State* lua) {
-  try_command(lua);
-  return client_of(lua).answer.is_error() ? lua_error(lua) : 1;
+  return run_command(lua) ? 1 : lua_error(lua);
 }
 
 int acl_check_cmd(lua_State* lua) {

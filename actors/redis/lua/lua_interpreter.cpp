@@ -363,7 +363,7 @@ script_outcome interpreter::run(const script_request& request) {
     return failure(code, *x, request);
   script_outcome result;
   result.answer = reply_at_top(lua_, client_.protocol, request.of_reply,
-                               result.reply_is_too_large);
+                               request.sink, result.reply_is_too_large);
   result.exceeded_limit = result.reply_is_too_large;
   return result;
 }

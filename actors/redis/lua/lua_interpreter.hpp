@@ -40,6 +40,8 @@ struct script_request {
   /// needed unless `header_of_compiled_script` has just found the script.
   std::string_view sha{};
   std::string_view source{};
+  /// May be null. If not, the answer may be a `written_reply`.
+  core::reply_sink* sink = nullptr;
 };
 
 struct script_outcome {

@@ -95,8 +95,9 @@ bool push_field_of_type(lua_State* lua, const char* name, int type) {
 /// Converts a script's result, and stops early at a limit.
 class result_reader {
 public:
-  result_reader(lua_State* lua, int protocol, reply_limits limits)
-    : lua_(lua), protocol_(protocol), limits_(limits) {}
+  result_reader(lua_State* lua, int protocol, reply_limits limits,
+                core::reply_sink* sink)
+    : lua_(lua), protocol_(protocol), limits_(limits), sink_(sink) {}
 
   /// Converts the value on top of the stack, and pops it.
   reply pop(int depth) {
@@ -113,6 +114,18 @@ public:
   }
 
 private:
+  /// As `pop`, for an item.
+  void pop_into(core::reply_items& out, int depth) {
+    if (lua_type(lua_, -1) != LUA_TSTRING)
+      return out.add(pop(depth));
+    auto text = string_argument(lua_, -1);
+    ++items_;
+    bytes_ += text.size();
+    if (!is_too_large())
+      out.add_bulk(text);
+    lua_pop(lua_, 1);
+  }
+
   reply read(int depth) {
     switch (lua_type(lua_, -1)) {
       case LUA_TNUMBER:
@@ -161,35 +174,51 @@ private:
   reply read_aggregate(int depth) {
     is_too_deep_ = depth > max_reply_depth;
     if (push_field_of_type(lua_, "map", LUA_TTABLE))
-      return reply::map(read_entries(depth, true));
+      return read_entries(depth, reply::kind::map);
     if (push_field_of_type(lua_, "set", LUA_TTABLE))
-      return reply::set(read_entries(depth, false));
-    std::vector<reply> items;
-    for (int i = 1; !is_too_large(); ++i) {
-      lua_rawgeti(lua_, -1, i);
-      if (lua_isnil(lua_, -1))
-        break;
-      items.push_back(pop(depth));
+      return read_entries(depth, reply::kind::set);
+    auto count = count_items();
+    core::reply_items items{sink_, reply::kind::array, count};
+    for (size_t i = 1; i <= count && !is_too_large(); ++i) {
+      lua_rawgeti(lua_, -1, static_cast<int>(i));
+      pop_into(items, depth);
     }
-    return reply::array(std::move(items));
+    return items.finish();
   }
 
-  std::vector<reply> read_entries(int depth, bool with_values) {
-    std::vector<reply> items;
+  /// Of the array on top of the stack, which ends at its first nil. Counting
+  /// stops once the limit is exceeded.
+  size_t count_items() {
+    for (size_t count = 0;; ++count) {
+      lua_rawgeti(lua_, -1, static_cast<int>(count + 1));
+      auto has_ended = lua_isnil(lua_, -1);
+      lua_pop(lua_, 1);
+      if (has_ended || items_ + count > limits_.items)
+        return count;
+    }
+  }
+
+  reply read_entries(int depth, reply::kind what) {
+    size_t count = 0;
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1))
+      ++count;
+    auto has_values = what == reply::kind::map;
+    core::reply_items items{sink_, what, has_values ? 2 * count : count};
     for (lua_pushnil(lua_); !is_too_large() && lua_next(lua_, -2) != 0;) {
       lua_pushvalue(lua_, -2);
-      items.push_back(pop(depth));
-      if (with_values)
-        items.push_back(pop(depth));
+      pop_into(items, depth);
+      if (has_values)
+        pop_into(items, depth);
       else
         lua_pop(lua_, 1);
     }
-    return items;
+    return items.finish();
   }
 
   lua_State* lua_;
   int protocol_;
   reply_limits limits_;
+  core::reply_sink* sink_;
   size_t items_ = 0;
   size_t bytes_ = 0;
   bool is_too_deep_ = false;
@@ -259,8 +288,8 @@ bool read_field(lua_State* lua, const char* name, std::string& out) {
 }
 
 reply reply_at_top(lua_State* lua, int protocol, reply_limits limits,
-                   bool& is_too_large) {
-  result_reader reader{lua, protocol, limits};
+                   core::reply_sink* sink, bool& is_too_large) {
+  result_reader reader{lua, protocol, limits, sink};
   auto result = reader.pop(0);
   is_too_large = reader.is_too_large();
   if (is_too_large)

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/values/reply.hpp"
+#include "covey/core/values/reply_sink.hpp"
 
 #include <cstddef>
 #include <lua.hpp>
@@ -34,8 +34,9 @@ struct reply_limits {
 };
 
 /// The value on top of the stack as the reply of a script that uses RESP
-/// `protocol`, or an error that sets `is_too_large`.
+/// `protocol`, or an error that sets `is_too_large`. With a sink, the result
+/// may be a `written_reply`.
 core::reply reply_at_top(lua_State* lua, int protocol, reply_limits limits,
-                         bool& is_too_large);
+                         core::reply_sink* sink, bool& is_too_large);
 
 } // namespace covey::redis

@@ -90,6 +90,7 @@ void command_slots::release(running_command& x) {
   x.session.reset();
   x.trace.reset();
   x.execution_ns = 0;
+  x.is_followed = false;
   x.started.audit.reset();
   x.started.transaction.reset();
   if (!x.claim.keys.others.empty())

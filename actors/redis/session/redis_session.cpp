@@ -194,7 +194,7 @@ void redis_session::start(command_claim& claim, reply_queue& replies) {
     ++activity().requests[static_cast<size_t>(*verb)];
   auto bytes = std::exchange(state_->parsed_bytes, 0);
   auto& command = worker_.slots.take();
-  command.owner = this;
+  command.caller = command.owner = this;
   command.session = weak_from_this();
   command.replies_early
     = state_->multi.is_open() ? !spec.has(flag::no_queue) : &spec == &multi_;
@@ -291,11 +291,12 @@ void redis_session::end_command(running_command& command, const reply& x,
   std::optional<std::string> earlier;
   if (!command.early_replies.empty())
     earlier = std::move(command.early_replies);
+  auto is_followed = command.is_followed;
   worker_.slots.release(command);
   auto before = earlier ? std::string_view{*earlier} : std::string_view{};
   if (!is_early)
-    return is_muted ? finish(number, no_reply(), {}, before)
-                    : finish(number, x, body, before);
+    return is_muted ? finish(number, no_reply(), {}, before, is_followed)
+                    : finish(number, x, body, before, is_followed);
   if (x.is_error())
     ++activity().failed;
   if (!is_muted && !is_no_reply(x))
@@ -303,10 +304,10 @@ void redis_session::end_command(running_command& command, const reply& x,
 }
 
 void redis_session::finish(uint64_t number, const reply& x, reply_bytes body,
-                           std::string_view earlier) {
+                           std::string_view earlier, bool is_followed) {
   if (x.is_error())
     ++activity().failed;
-  complete(number, [&](std::string& out) {
+  auto write = [&](std::string& out) {
     if (!earlier.empty())
       out += earlier;
     if (body.what == reply_bytes::form::text)
@@ -315,7 +316,8 @@ void redis_session::finish(uint64_t number, const reply& x, reply_bytes body,
       core::write_encoded(body.bytes, state_->client.protocol, out);
     else if (!is_no_reply(x))
       write_reply(x, state_->client.protocol, out);
-  });
+  };
+  complete(number, write, is_followed);
   worker_.roles.note_reply(state_->client.id);
 }
 

@@ -87,7 +87,7 @@ private:
   void end_command(running_command& command, const core::reply& x,
                    reply_bytes body, uint64_t now_us) override;
   void finish(uint64_t number, const core::reply& x, reply_bytes body,
-              std::string_view earlier);
+              std::string_view earlier, bool is_followed = false);
 
   const services& worker_;
   redis_host& host_ = worker_.host;

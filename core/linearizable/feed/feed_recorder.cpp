@@ -48,17 +48,16 @@ public:
     feed_.append(x);
   }
 
-  void record_key(const std::string& row,
-                  std::optional<std::string_view> changed) {
+  void record_key(const std::string& row, const row_layer::change& changed) {
     using kind = feed_record::kind;
     auto key = std::string_view{row}.substr(row_key::kind_prefix_bytes + 2);
     key_image old{before_.get(row)};
-    key_image now{changed};
+    key_image now{changed.value};
     auto has_expired = old.exists && db_.has_expired(old.head);
     if (has_expired || (old.exists && !now.exists)) {
       auto x = start(has_expired ? kind::expiry : kind::remove, key);
       x.type = old.head.kind;
-      x.command = command_of(x);
+      x.command = command_of(x, changed);
       add_old_value(old, x);
       feed_.append(x);
       old.exists = false;
@@ -69,7 +68,7 @@ public:
     x.type = now.head.kind;
     x.is_new = !old.exists;
     x.expires_at_ms = now.head.expires_at_ms;
-    x.command = command_of(x);
+    x.command = command_of(x, changed);
     add_old_value(old, x);
     if (db_.context().feed.content != feed_content::keys)
       x.value = value_of(now, db_.changes(), x);
@@ -89,13 +88,11 @@ private:
     return x;
   }
 
-  std::string_view command_of(const feed_record& x) const {
-    if (x.type == value_kind::string || x.what == feed_record::kind::expiry)
-      return {};
-    const auto& commands = db_.notes().commands;
-    auto i = commands.find(x.key);
-    return i != commands.end() ? std::string_view{i->second}
-                               : std::string_view{};
+  static std::string_view command_of(const feed_record& x,
+                                     const row_layer::change& head) {
+    return x.type == value_kind::string || x.what == feed_record::kind::expiry
+             ? std::string_view{}
+             : head.command;
   }
 
   void add_elements(const key_image& old, const key_image& now,
@@ -159,8 +156,8 @@ void record_changes(database& db, row_reader& before,
   const auto& changes = db.changes().changes();
   auto end = row_key::head(generation, slot_count, {});
   for (auto i = changes.lower_bound(row_key::head(generation, 0, {}));
-       i != changes.end() && i->first < end; ++i)
-    recorder.record_key(i->first, i->second.value);
+       i != changes.end() && row_order{}(i->first, end); ++i)
+    recorder.record_key(i->first, i->second);
   feed.end_operation();
 }
 

@@ -24,6 +24,12 @@ std::string_view stored_name(const database& db, std::string_view key) {
                                                     : key;
 }
 
+void note_command(row_layer::change& head, value_kind kind,
+                  std::string_view command, bool is_expiring) {
+  if (kind != value_kind::string)
+    head.command = is_expiring ? "hexpired" : command;
+}
+
 // Building these texts inline would slow down the checks that pass.
 
 [[gnu::noinline]] void fail_read_limit(database& db) {
@@ -169,7 +175,7 @@ void database::change_row(std::string_view key, Write write) {
   auto& stored = row->second.value;
   written_.rows += is_new ? 1 : 0;
   written_.bytes -= !is_new && stored ? stored->size() : 0;
-  write(stored);
+  write(row->second);
   written_.bytes += (is_new ? key.size() : 0) + (stored ? stored->size() : 0);
   // The key may get an expiry record and a write record.
   if (context_.feed.is_on() && is_new && row_key::is_head(key))
@@ -186,8 +192,8 @@ void database::change_row(std::string_view key, Write write) {
 }
 
 void database::put_row(std::string_view key, std::optional<std::string> value) {
-  change_row(key, [&value](std::optional<std::string>& stored) {
-    stored = std::move(value);
+  change_row(key, [&value](row_layer::change& row) {
+    row.value = std::move(value);
   });
 }
 
@@ -210,9 +216,6 @@ void database::publish(published_message x) {
 
 void database::note_change(std::string_view key, key_change::action what,
                            value_kind kind) {
-  if (context_.feed.is_on() && kind != value_kind::string)
-    notes_.commands[std::string{key}]
-      = is_expiring_ ? "hexpired" : notes_.command;
   auto name = public_name(key);
   if (!name)
     return notes_.private_value.reset();
@@ -261,7 +264,7 @@ std::optional<key_head> database::find(std::string_view key) {
   if (head && head->has_pieces())
     head->value = string_pieces{*this, *head}.read(0, head->size);
   else if (head)
-    head->value = value;
+    head->value = std::string{value};
   return head;
 }
 
@@ -363,8 +366,9 @@ void database::store(std::string_view key, key_head& head,
               : is_expiring_ ? key_change::action::fields_expired
                              : key_change::action::updated,
               head.kind);
-  change_row(head_key(key), [&](std::optional<std::string>& row) {
-    encode(head, value, row ? *row : row.emplace());
+  change_row(head_key(key), [&](row_layer::change& row) {
+    encode(head, value, row.value ? *row.value : row.value.emplace());
+    note_command(row, head.kind, notes_.command, is_expiring_);
   });
 }
 
@@ -382,7 +386,10 @@ void database::remove(std::string_view key, const key_head& old,
   note_change(key, what, old.kind);
   notes_.watches.deleted(public_name(key).value_or(key),
                          next_version().counter);
-  put_row(head_key(key), {});
+  change_row(head_key(key), [&](row_layer::change& row) {
+    row.value.reset();
+    note_command(row, old.kind, notes_.command, is_expiring_);
+  });
   is_expiring_ = false;
 }
 

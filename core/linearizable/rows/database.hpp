@@ -220,10 +220,8 @@ struct leader_notes {
   /// These belong to the current operation.
   std::vector<contested_take> takes;
   change_list changes;
-  /// With a change feed: the command that last changed each collection.
-  std::map<std::string, std::string, std::less<>> commands;
-  /// With a change feed: the name of the current command.
-  std::string command;
+  /// The name of the current command, a literal.
+  std::string_view command;
   /// With a change feed, it includes the records, but not their values.
   size_t written_bytes = 0;
   /// While a command sets this, its values may exceed the size quota within a
@@ -359,7 +357,7 @@ private:
   /// Empty, with a failure, if the key is of another partition.
   /// Valid until the next call.
   const std::string& head_key(std::string_view key);
-  /// `write(std::optional<std::string>&)` overwrites the row's value.
+  /// `write(row_layer::change&)` overwrites the row's value.
   template <class Write>
   void change_row(std::string_view key, Write write);
   /// Ignores `head.value`, and sets `head.version`.

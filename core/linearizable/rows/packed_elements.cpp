@@ -33,7 +33,12 @@ std::optional<position> find(std::string_view bytes, std::string_view field) {
     auto left = in.remaining();
     if (!read_packed_element(in, next))
       return std::nullopt;
-    auto order = next.first.compare(field);
+    // Most fields differ in their first byte, which needs no call.
+    auto order
+      = next.first.empty() || field.empty() || next.first[0] == field[0]
+          ? next.first.compare(field)
+          : static_cast<uint8_t>(next.first[0])
+              - static_cast<uint8_t>(field[0]);
     if (order == 0)
       return position{bytes.size() - left, left - in.remaining(), next.second};
     if (order > 0)

@@ -22,7 +22,7 @@ uint64_t bucket_in_span(database& db, const element_span& x) {
 }
 
 void read_buckets(database& db, const key_head& head,
-                  const std::deque<element_span>& wanted,
+                  const std::vector<element_span>& wanted,
                   collection_patch& out) {
   row_collection rows{db, head.kind, head};
   size_t bytes = 0;
@@ -69,8 +69,12 @@ std::optional<element_changes> changed_elements(database& db,
   auto has_buckets
     = head.kind != value_kind::list && head.kind != value_kind::stream;
   element_changes result;
+  constexpr size_t usual_rows = 8;
+  rows.reserve(has_buckets ? 0 : usual_rows);
   for (auto i = all.lower_bound(prefix);
-       i != all.end() && i->first.compare(0, prefix.size(), prefix) == 0; ++i) {
+       i != all.end()
+       && std::string_view{i->first}.substr(0, prefix.size()) == prefix;
+       ++i) {
     auto name = std::string_view{i->first}.substr(prefix.size());
     if (!has_buckets)
       rows.push_back({name, !i->second.value});
@@ -87,7 +91,7 @@ std::optional<element_changes> changed_elements(database& db,
 }
 
 collection_patch read_patch(database& db, const key_head& head,
-                            const std::deque<element_span>& wanted,
+                            const std::vector<element_span>& wanted,
                             uint64_t& cursor) {
   collection_patch result;
   result.kind = head.kind;

@@ -20,7 +20,7 @@ std::optional<element_changes> changed_elements(database& db,
 /// is 1, or continues the groups of a stream. It is then set to where those
 /// continue, or to 0.
 collection_patch read_patch(database& db, const key_head& head,
-                            const std::deque<element_span>& wanted,
+                            const std::vector<element_span>& wanted,
                             uint64_t& cursor);
 
 /// Applies one piece to the collection of `head`, which the caller then stores.

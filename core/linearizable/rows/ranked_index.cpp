@@ -19,25 +19,33 @@ uint64_t leading_word(std::string_view key) {
   return be64toh(result);
 }
 
-/// Passes the entries of a node that are certainly less than a key with this
-/// `leading_word`, without decoding them. Returns the offset of the last one,
-/// or 0.
+/// The offset after the entry at `at`, whose key has no overflow row.
+size_t end_of_short_entry(std::string_view entries, size_t at, bool is_leaf) {
+  at += 1U + static_cast<uint8_t>(entries[at]);
+  for (auto varints = is_leaf ? 0 : 2; varints > 0 && at < entries.size();)
+    varints -= static_cast<uint8_t>(entries[at++]) < 0x80 ? 1 : 0;
+  return at;
+}
+
+/// Passes the entries of a node that are certainly less than `key`, without
+/// decoding them. Returns the offset of the last one, or 0.
 size_t skip_smaller_entries(std::string_view entries, bool is_leaf,
-                            uint64_t key_word) {
+                            std::string_view key) {
+  auto key_word = leading_word(key);
   size_t result = 0;
-  for (size_t at = 0; at + sizeof(key_word) < entries.size();) {
+  for (size_t at = 0; at + sizeof(key_word) < entries.size();
+       at = end_of_short_entry(entries, at, is_leaf)) {
     size_t size = static_cast<uint8_t>(entries[at]);
     uint64_t word = 0;
     std::memcpy(&word, &entries[at + 1], sizeof(word));
     word = be64toh(word);
     if (size < sizeof(word))
       word &= ~(UINT64_MAX >> 8 * size);
-    if (size >= inline_key_bytes || word >= key_word)
+    if (size >= inline_key_bytes || word > key_word)
+      break;
+    if (word == key_word && !row_order{}(entries.substr(at + 1, size), key))
       break;
     result = at;
-    at += 1 + size;
-    for (auto varints = is_leaf ? 0 : 2; varints > 0 && at < entries.size();)
-      varints -= static_cast<uint8_t>(entries[at++]) < 0x80 ? 1 : 0;
   }
   return result;
 }
@@ -181,7 +189,6 @@ void ranked_index::set_count(cursor& x, uint64_t count) {
 }
 
 ranked_index::path ranked_index::find(std::string_view key) {
-  auto key_word = leading_word(key);
   auto* next = &load(0);
   path result;
   result.reserve(next->level + 1U);
@@ -190,7 +197,7 @@ ranked_index::path ranked_index::find(std::string_view key) {
     auto precedes = [&](const cursor& x) {
       return compare(x.found, key) < (is_leaf ? 0 : 1);
     };
-    auto offset = skip_smaller_entries(next->entries, is_leaf, key_word);
+    auto offset = skip_smaller_entries(next->entries, is_leaf, key);
     cursor x{next, offset, offset};
     if (!is_leaf)
       advance(x);
@@ -237,7 +244,13 @@ uint64_t ranked_index::rank(std::string_view key) {
 
 size_t ranked_index::count_entries(node& x) {
   size_t result = 0;
-  for (cursor next{&x}; advance(next);)
+  size_t at = 0;
+  for (; at < x.entries.size()
+         && static_cast<uint8_t>(x.entries[at]) < inline_key_bytes;
+       ++result)
+    at = end_of_short_entry(x.entries, at, x.level == 0);
+  at = std::min(at, x.entries.size());
+  for (cursor next{&x, at, at}; advance(next);)
     ++result;
   return result;
 }

@@ -25,10 +25,8 @@ public:
   using visitor = std::function<bool(std::string_view key)>;
 
   /// The index owns all rows that begin with `prefix`. An empty one has none.
-  ranked_index(database& db, std::string prefix)
-    : db_(db), row_(std::move(prefix)) {
-    row_.append(sizeof(uint64_t), '\0');
-  }
+  ranked_index(database& db, std::string_view prefix)
+    : db_(db), row_(row_key::numbered(prefix, 0)) {}
 
   uint64_t size();
   /// Returns false if the key was present already.

@@ -28,7 +28,8 @@ std::string encode(const key_head& x) {
 
 void encode(const key_head& x, std::string_view value, std::string& result) {
   result.clear();
-  if (auto size = value.size() + 15; size > result.capacity())
+  auto usual_header_bytes = x.kind == value_kind::string ? 15U : 32U;
+  if (auto size = value.size() + usual_header_bytes; size > result.capacity())
     result.reserve(size);
   byte_writer out{result};
   out.u8(x.has_pieces()           ? string_in_pieces
@@ -141,13 +142,18 @@ std::string head_at(uint32_t generation, std::string_view place) {
   return (data(generation) + 'h').append(place);
 }
 
-[[gnu::flatten]] void assign_head(std::string& result, uint32_t generation,
-                                  uint32_t slot, std::string_view key) {
-  result.clear();
-  byte_writer out{result};
-  write_kind_prefix(out, generation, 'h');
-  out.u16(static_cast<uint16_t>(slot));
-  out.raw(key);
+void assign_head(std::string& result, uint32_t generation, uint32_t slot,
+                 std::string_view key) {
+  // 'd', the generation, 'h' and the slot.
+  auto prefix = htobe64(uint64_t{'d'} << 56 | uint64_t{generation} << 24
+                        | uint64_t{'h'} << 16 | static_cast<uint16_t>(slot));
+  static_assert(sizeof(prefix) == kind_prefix_bytes + sizeof(uint16_t));
+  auto size = sizeof(prefix) + key.size();
+  if (size > result.capacity())
+    result.reserve(size);
+  set_string_size(result, size);
+  std::memcpy(result.data(), &prefix, sizeof(prefix));
+  std::copy(key.begin(), key.end(), result.data() + sizeof(prefix));
 }
 
 std::string elements(uint32_t generation, uint64_t collection) {

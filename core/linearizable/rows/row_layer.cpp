@@ -37,8 +37,10 @@ row_layer::find_or_add(std::string_view key) {
     return {changes_.emplace_hint(i, key, change{}), true};
   auto node = std::move(spare_changes.back());
   spare_changes.pop_back();
-  node.key() = key;
+  node.key().clear();
+  byte_writer{node.key()}.raw(key);
   node.mapped().entry = 0;
+  node.mapped().command = {};
   return {changes_.insert(i, std::move(node)), true};
 }
 

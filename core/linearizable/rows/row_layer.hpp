@@ -75,16 +75,20 @@ struct row_order {
     if (common < word)
       return x < y;
     // The last word may overlap the one before it.
-    for (size_t i = 0;; i = std::min(i + word, common - word)) {
-      uint64_t left = 0;
-      uint64_t right = 0;
-      std::memcpy(&left, x.data() + i, word);
-      std::memcpy(&right, y.data() + i, word);
-      if (left != right)
-        return be64toh(left) < be64toh(right);
-      if (i == common - word)
-        return x.size() < y.size();
-    }
+    auto last = common - word;
+    for (size_t i = 0; i < last; i += word)
+      if (word_at(x, i) != word_at(y, i))
+        return be64toh(word_at(x, i)) < be64toh(word_at(y, i));
+    return word_at(x, last) != word_at(y, last)
+             ? be64toh(word_at(x, last)) < be64toh(word_at(y, last))
+             : x.size() < y.size();
+  }
+
+private:
+  [[gnu::always_inline]] static uint64_t word_at(std::string_view x, size_t i) {
+    uint64_t result = 0;
+    std::memcpy(&result, x.data() + i, sizeof(result));
+    return result;
   }
 };
 
@@ -97,6 +101,9 @@ public:
     /// The leader's number for the log entry that last changed the row; 0 if
     /// there is none yet.
     uint64_t entry = 0;
+    /// Of a collection's head, for the change feed: the command that changed it
+    /// last. Valid until its operation has ended.
+    std::string_view command{};
   };
   using change_map = std::map<std::string, change, row_order>;
 

@@ -112,7 +112,12 @@ void intent_table::apply_effects(const intent& x, execution_context context) {
     });
     notes.written_bytes
       = std::min(x.effects.size(), context.limits.bytes_written);
-    notes.commands.insert(x.commands.begin(), x.commands.end());
+    auto& rows = db.changes().changes();
+    for (const auto& [key, command] : x.commands)
+      if (auto head = rows.find(
+            row_key::head(totals.generation, context.slot_for(key), key));
+          head != rows.end())
+        head->second.command = command;
     for (const auto& encoded : x.changes)
       if (context.records_changes)
         for (auto& change : decode_changes(encoded))

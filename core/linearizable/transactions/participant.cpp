@@ -39,14 +39,17 @@ std::optional<operation> gets_of(const operation& body) {
 
 /// Moves the changes of `db` into `out`, so that they are not kept.
 void take_effects(database& db, const partition_totals& before, intent& out) {
-  for (const auto& [key, change] : db.changes().changes())
+  for (const auto& [key, change] : db.changes().changes()) {
     append_effect(out.effects, key, change.value);
+    if (db.context().feed.is_on() && !change.command.empty())
+      out.commands.emplace_back(row_key::key_at(row_key::place_of_head(key)),
+                                change.command);
+  }
   db.changes().changes().clear();
   out.date_ms = db.context().now_ms;
   out.counter = db.totals().counter;
   out.added_keys = static_cast<int64_t>(db.totals().keys - before.keys);
   out.changes = db.notes().changes.take_encoded();
-  out.commands.assign(db.notes().commands.begin(), db.notes().commands.end());
 }
 
 } // namespace

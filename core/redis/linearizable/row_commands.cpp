@@ -32,24 +32,35 @@ value_state state_of(std::optional<key_head>& head) {
   return result;
 }
 
+reply run_on_fields(const command_spec& spec, database& db,
+                    const command_call& call,
+                    const std::optional<key_head>& head) {
+  hash_fields fields{db, head};
+  call.state.elements = &fields;
+  auto result = execute_command(spec, call);
+  fields.save(call.arguments[1], head);
+  return result;
+}
+
+reply run_on_elements(const command_spec& spec, database& db,
+                      const command_call& call,
+                      const std::optional<key_head>& head) {
+  row_collection elements{db, *spec.of, head};
+  call.state.elements = &elements;
+  auto result = execute_command(spec, call);
+  elements.save(call.arguments[1], head, elements.size() > 0);
+  return result;
+}
+
 reply run_on_collection(const command_spec& spec, database& db,
                         const command_line& line) {
   auto head = db.find(line[1]);
   auto state = state_of(head);
   auto context = db.next_command_context();
   command_call call{line, state, context, db.sink};
-  if (spec.of == value_kind::hash && (!head || head->kind == spec.of)) {
-    hash_fields fields{db, head};
-    state.elements = &fields;
-    auto result = execute_command(spec, call);
-    fields.save(line[1], head);
-    return result;
-  }
-  row_collection elements{db, *spec.of, head};
-  state.elements = &elements;
-  auto result = execute_command(spec, call);
-  elements.save(line[1], head, elements.size() > 0);
-  return result;
+  if (spec.of == value_kind::hash && (!head || head->kind == spec.of))
+    return run_on_fields(spec, db, call, head);
+  return run_on_elements(spec, db, call, head);
 }
 
 reply run_on_value(const command_spec& spec, database& db,
@@ -117,8 +128,10 @@ reply get_string(database& db, std::string_view key, Sink& sink) {
   return written_reply();
 }
 
-reply run_valid(const command_spec& spec, database& db,
-                const command_line& line) {
+reply dispatch(const command_spec& spec, database& db,
+               const command_line& line) {
+  if (!spec.accepts_count(line.size()))
+    return wrong_arity(spec.name);
   if (spec.on_rows != nullptr)
     return spec.on_rows(db, line);
   if (spec.has(command_flag::plain_set) && line.size() == 3) {
@@ -144,15 +157,12 @@ reply run_valid(const command_spec& spec, database& db,
 reply run_counted(const command_spec& spec, database& db,
                   const command_line& line, reply_sink* sink,
                   size_t max_reply_bytes) {
-  if (!spec.accepts_count(line.size()))
-    return wrong_arity(spec.name);
   db.reads() = {{}, {}, max_reply_bytes};
-  if (db.context().feed.is_on())
-    db.notes().command = spec.name;
+  db.notes().command = spec.name;
   auto& changes = db.notes().changes.items();
   auto first = changes.size();
   auto* outer = std::exchange(db.sink, sink);
-  auto result = run_valid(spec, db, line);
+  auto result = dispatch(spec, db, line);
   db.sink = outer;
   if (changes.size() > first && !spec.has(command_flag::script))
     label_changes(changes, first, spec, line, result);

@@ -21,7 +21,8 @@ element_changes changed_elements(const changed_rows& rows,
 }
 
 void read_patch(database& db, const key_head& head,
-                const std::deque<element_span>& wanted, collection_patch& out) {
+                const std::vector<element_span>& wanted,
+                collection_patch& out) {
   row_list list{db, head};
   out.first = byte_reader{head.value}.u64();
   auto index_of = [&out](const std::string& bound) {

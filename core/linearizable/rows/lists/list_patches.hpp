@@ -10,7 +10,7 @@ namespace covey::core::lists {
 element_changes changed_elements(const changed_rows& rows,
                                  std::string_view old_value);
 void read_patch(database& db, const key_head& head,
-                const std::deque<element_span>& wanted, collection_patch& out);
+                const std::vector<element_span>& wanted, collection_patch& out);
 /// The list has other positions than the patch's source. Its head therefore
 /// keeps the source's first position, until a command changes the list.
 void apply_patch(database& db, key_head& head, const collection_patch& x);

@@ -13,9 +13,11 @@ id_interval ids_after(entry_id x) {
   return first ? id_interval{*first, max_id} : id_interval{max_id, min_id};
 }
 
-std::string to_key(entry_id x) {
+std::string to_key(entry_id x, std::string_view prefix) {
   std::string result;
+  result.reserve(prefix.size() + 2 * sizeof(uint64_t));
   byte_writer out{result};
+  out.raw(prefix);
   write_id(out, x);
   return result;
 }

@@ -39,7 +39,7 @@ std::optional<entry_id> successor(entry_id x);
 id_interval ids_after(entry_id x);
 
 /// 16 bytes that sort as the IDs do.
-std::string to_key(entry_id x);
+std::string to_key(entry_id x, std::string_view prefix = {});
 void write_id(byte_writer& out, entry_id x);
 entry_id read_id(byte_reader& in);
 

@@ -15,8 +15,8 @@ struct numbered_name {
 /// Names are in the order of their bytes.
 class name_index {
 public:
-  name_index(database& db, std::string prefix)
-    : db_(db), index_(db, std::move(prefix)) {}
+  name_index(database& db, std::string_view prefix)
+    : db_(db), index_(db, prefix) {}
 
   uint64_t size() {
     return index_.size();

@@ -35,7 +35,11 @@ stream_state read_state(byte_reader& in) {
 }
 
 std::string encode_entry(const command_line& line, size_t first) {
+  size_t usual_bytes = 1;
+  for (auto i = first; i < line.size(); ++i)
+    usual_bytes += 1 + line[i].size();
   std::string result;
+  result.reserve(usual_bytes);
   byte_writer out{result};
   out.varint(line.size() - first);
   for (auto i = first; i < line.size(); ++i)
@@ -68,14 +72,13 @@ stream::stream(database& db, key_head head)
 void stream::open_entries(uint64_t number) {
   entries_number_ = number;
   entry_prefix_ = with_number(db_.rows_of(head_, entries_tag), number);
-  ids_.emplace(db_, entry_prefix_ + 'i');
+  entry_prefix_ += 'i';
+  ids_.emplace(db_, entry_prefix_);
+  entry_prefix_.back() = 'e';
 }
 
 std::string stream::row_of(entry_id id) const {
-  auto result = entry_prefix_ + 'e';
-  byte_writer out{result};
-  write_id(out, id);
-  return result;
+  return to_key(id, entry_prefix_);
 }
 
 std::string stream::rows_of_group(uint64_t number) const {
@@ -183,8 +186,8 @@ void stream::move_entries(uint64_t first) {
                     "applied; repeat XTRIM with ~ until it returns 0");
   auto keys = ids_->range(first, length() - first);
   auto old_prefix = entry_prefix_;
-  db_.add_garbage(old_prefix);
-  old_prefix += 'e';
+  // Without its last byte, the prefix includes the index.
+  db_.add_garbage(old_prefix.substr(0, old_prefix.size() - 1));
   open_entries(new_number());
   head_.size = 0;
   for (const auto& key : keys)

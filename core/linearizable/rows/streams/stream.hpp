@@ -93,6 +93,7 @@ private:
   uint64_t last_number_ = 0;
   /// Part of `entry_prefix_`.
   uint64_t entries_number_ = 0;
+  /// Of the entries' rows. That of their index differs in the last byte.
   std::string entry_prefix_;
   std::optional<ranked_index> ids_;
   name_index groups_;

@@ -11,7 +11,7 @@ namespace {
 constexpr size_t max_separate_deletions = 64;
 
 std::string entry_element_key(entry_id id) {
-  return 'e' + to_key(id);
+  return to_key(id, "e");
 }
 
 /// The least ID whose element key is not below `bound`.
@@ -96,7 +96,7 @@ std::optional<element_changes> changed_elements(const changed_rows& rows,
 }
 
 uint64_t read_patch(database& db, const key_head& head,
-                    const std::deque<element_span>& wanted, uint64_t cursor,
+                    const std::vector<element_span>& wanted, uint64_t cursor,
                     collection_patch& out) {
   if (cursor >= first_group_cursor)
     return read_groups(db, head, cursor, out);
