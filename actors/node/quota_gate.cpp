@@ -7,10 +7,12 @@
 
 namespace covey {
 
-keyspace_meter& quota_gate::meter(uint32_t keyspace) {
-  if (const auto* known = meters_.find(keyspace))
-    return **known;
-  return *(meters_[keyspace] = &node_->cluster.meters.of(keyspace));
+keyspace_meter& quota_gate::find_meter(uint32_t keyspace) {
+  auto*& known = meters_[keyspace];
+  if (known == nullptr)
+    known = &node_->cluster.meters.of(keyspace);
+  last_ = {keyspace, known};
+  return *known;
 }
 
 std::optional<uint64_t> take_rate_turn(usage_meter& x, uint32_t max_rate,

@@ -32,10 +32,17 @@ public:
   bool is_short_of_room(core::member_index m) const;
 
 private:
-  keyspace_meter& meter(uint32_t keyspace);
+  keyspace_meter& meter(uint32_t keyspace) {
+    return last_.second != nullptr && last_.first == keyspace
+             ? *last_.second
+             : find_meter(keyspace);
+  }
+  keyspace_meter& find_meter(uint32_t keyspace);
 
   node_context_ptr node_;
   core::flat_table<keyspace_meter*> meters_;
+  /// The entry that was used last.
+  std::pair<uint32_t, keyspace_meter*> last_{};
 };
 
 /// As `quota_gate::admit`, for a `max_rate` other than 0. It counts only

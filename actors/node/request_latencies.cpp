@@ -126,8 +126,8 @@ void operation_latencies::add(std::string_view operation,
   size_.store(n + 1, std::memory_order_release);
 }
 
-keyspace_latencies& request_latencies::of(uint32_t id,
-                                          const std::string& name) {
+keyspace_latencies& request_latencies::find_or_add(uint32_t id,
+                                                   const std::string& name) {
   auto n = size();
   for (size_t i = 0; i < std::min(n, max_keyspaces); ++i)
     if (rows_[i]->id() == id)

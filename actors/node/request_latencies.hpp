@@ -145,7 +145,11 @@ public:
     return protocol_;
   }
   /// Valid as long as this object. For the writing thread.
-  keyspace_latencies& of(uint32_t id, const std::string& name);
+  keyspace_latencies& of(uint32_t id, const std::string& name) {
+    if (last_ == nullptr || last_->id() != id)
+      last_ = &find_or_add(id, name);
+    return *last_;
+  }
   size_t size() const {
     return size_.load(std::memory_order_acquire);
   }
@@ -157,7 +161,11 @@ public:
   operation_latencies operations;
 
 private:
+  keyspace_latencies& find_or_add(uint32_t id, const std::string& name);
+
   const char* protocol_;
+  /// The result of the last `of`.
+  keyspace_latencies* last_ = nullptr;
   std::array<std::unique_ptr<keyspace_latencies>, max_keyspaces + 1> rows_;
   std::atomic<size_t> size_{0};
 };

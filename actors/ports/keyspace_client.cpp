@@ -5,6 +5,7 @@
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
 #include "covey/core/linearizable/operation.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 
 namespace covey {
 
@@ -241,6 +242,14 @@ void call_missing_ranges(keyspace_host& host,
   run_batch(host, ranges.size(), request, std::move(handlers));
 }
 
+/// For a native request. In a procedure's call, the leader does the same.
+std::string_view stored_key(const keyspace_client& keyspace,
+                            std::string_view key) {
+  return key == core::private_key && keyspace.is_linearizable()
+           ? core::private_key_substitute
+           : key;
+}
+
 } // namespace
 
 keyspace_client keyspace_client::for_connection(keyspace_host& host) {
@@ -248,11 +257,6 @@ keyspace_client keyspace_client::for_connection(keyspace_host& host) {
   result.connection_ = std::make_shared<connection>(
     connection{{}, std::make_shared<call_pipeline>(host)});
   return result;
-}
-
-bool keyspace_client::is_linearizable() const {
-  const auto* ks = keyspace();
-  return ks != nullptr && ks->is_linearizable();
 }
 
 bool keyspace_client::is_one_partition() const {
@@ -271,19 +275,10 @@ key_group keyspace_client::group_keys() const {
   return key_group{*ks};
 }
 
-key_order::claim
-keyspace_client::claim(bool writes, std::optional<call_access> as_call) const {
-  using rule = key_order::rule;
-  if (is_linearizable())
-    return {as_call ? rule::by_leader : rule::alone, writes};
-  return {as_call == call_access::updates ? rule::batched : rule::by_key,
-          writes};
-}
-
 void keyspace_client::read(std::string_view key, answer_to done,
                            read_form form) const {
-  auto op
-    = scope_.operation(key, client_get{{form == read_form::latest_and_record}});
+  auto op = scope_.operation(
+    stored_key(*this, key), client_get{{form == read_form::latest_and_record}});
   op.latest_only = form != read_form::siblings;
   host_->ask(std::move(op), std::move(done));
 }
@@ -291,7 +286,9 @@ void keyspace_client::read(std::string_view key, answer_to done,
 void keyspace_client::write(std::string_view key,
                             std::optional<core::shared_bytes> value,
                             uint64_t expires_at_ms, answer_to done) const {
-  host_->ask(scope_.put(key, std::move(value), expires_at_ms), std::move(done));
+  host_->ask(
+    scope_.put(stored_key(*this, key), std::move(value), expires_at_ms),
+    std::move(done));
 }
 
 void keyspace_client::write(std::string_view key, client_put body,
@@ -314,13 +311,15 @@ void keyspace_client::store(const std::string& key,
                             reply_to done) const {
   if (is_linearizable()) {
     using kind = core::key_condition::kind;
-    core::transaction body{
-      {},
-      {{core::key_step::kind::put, key, *next.value, 0, next.expires_at_ms}}};
+    std::string stored{stored_key(*this, key)};
+    core::transaction body{{},
+                           {{core::key_step::kind::put, stored, *next.value, 0,
+                             next.expires_at_ms}}};
     if (expected && expected->value)
-      body.conditions.push_back({kind::has_value, key, {}, *expected->value});
+      body.conditions.push_back(
+        {kind::has_value, stored, {}, *expected->value});
     else if (expected)
-      body.conditions.push_back({kind::has_version, key});
+      body.conditions.push_back({kind::has_version, stored});
     return host_->ask(conditional_write(scope_, std::move(body)),
                       reply_with_status(*host_, std::move(done)));
   }
@@ -348,9 +347,10 @@ void keyspace_client::remove_unchanged(const std::string& key,
                                        const client_answer& seen,
                                        reply_to done) const {
   if (seen.written) {
+    std::string stored{stored_key(*this, key)};
     core::transaction body{
-      {{core::key_condition::kind::has_version, key, seen.written}},
-      {{core::key_step::kind::remove, key}}};
+      {{core::key_condition::kind::has_version, stored, seen.written}},
+      {{core::key_step::kind::remove, stored}}};
     return host_->ask(conditional_write(scope_, std::move(body)),
                       reply_with_status(*host_, std::move(done)));
   }
@@ -573,6 +573,9 @@ void keyspace_client::for_each_key(key_batch batch) const {
   using action = key_batch::action;
   auto size = batch.keys.size();
   COVEY_CHECK(batch.what != action::write || batch.values.size() == size);
+  for (auto& key : batch.keys)
+    if (key == core::private_key && batch.what != action::call)
+      key = stored_key(*this, core::private_key);
   auto request
     = [scope = scope_, what = batch.what, keys = std::move(batch.keys),
        values = std::move(batch.values),

@@ -103,7 +103,10 @@ public:
   const core::placed_keyspace* keyspace() const {
     return host_->view().find_keyspace(scope_.keyspace);
   }
-  bool is_linearizable() const;
+  bool is_linearizable() const {
+    const auto* ks = keyspace();
+    return ks != nullptr && ks->is_linearizable();
+  }
   bool is_mergeable() const;
   /// Linearizable, with one partition that cannot split.
   bool is_one_partition() const;
@@ -112,7 +115,14 @@ public:
   /// A connection's commands take effect in order if each adds its keys to such
   /// a claim, and passes that to `order`. `as_call` is set if the command is a
   /// single `call`.
-  key_order::claim claim(bool writes, std::optional<call_access> as_call) const;
+  key_order::claim claim(bool writes,
+                         std::optional<call_access> as_call) const {
+    using rule = key_order::rule;
+    if (is_linearizable())
+      return {as_call ? rule::by_leader : rule::alone, writes};
+    return {as_call == call_access::updates ? rule::batched : rule::by_key,
+            writes};
+  }
   key_order& order() const {
     COVEY_CHECK(connection_ != nullptr);
     return connection_->order;

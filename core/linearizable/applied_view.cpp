@@ -58,7 +58,8 @@ row_reader& applied_view::rows() {
 
 std::optional<std::string_view> applied_view::get(std::string_view key) {
   if (may_be_acknowledged())
-    if (auto i = overlay_.changes().find(key); i != overlay_.changes().end())
+    if (auto i = overlay_.changes().find(row_probe{key});
+        i != overlay_.changes().end())
       has_dependency_ |= !is_planted(
         planted_, i->second.value ? raft::planted_bug::skip_pending_key
                                   : raft::planted_bug::skip_pending_tombstone);
@@ -69,7 +70,7 @@ void applied_view::check_range(std::string_view from, std::string_view to) {
   if (!may_be_acknowledged()
       || is_planted(planted_, raft::planted_bug::skip_pending_range))
     return;
-  auto i = overlay_.changes().lower_bound(from);
+  auto i = overlay_.changes().lower_bound(row_probe{from});
   has_dependency_ |= i != overlay_.changes().end() && i->first < to;
 }
 

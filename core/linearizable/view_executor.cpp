@@ -70,6 +70,8 @@ bool view_executor::run(const procedure& called, const argument_list& arguments,
                         std::string& out) {
   auto& db = db_.value();
   auto start = out.size();
+  // Comparing with the last key would only cost time.
+  notes_.is_key_checked = false;
   called.on_rows(db, arguments, out);
   ++commands_;
   reply_bytes_ += out.size() - start;

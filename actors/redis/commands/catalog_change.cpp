@@ -5,9 +5,11 @@
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/services/script_exchange.hpp"
+#include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey::redis {
 
@@ -51,6 +53,27 @@ reply catalog_edit::apply(function_catalog& catalog, bool is_selected) const {
   return catalog.add(present, !is_selected && on_conflict == conflict::refuse
                                 ? conflict::accept_equal
                                 : on_conflict);
+}
+
+reply catalog_edit::check_elsewhere(const function_catalog& old,
+                                    const function_catalog& next) const {
+  for (const auto& [name, library] : old.libraries)
+    if (is_restore && next.libraries.count(name) == 0)
+      return reply::error(
+        "ERR the payload lacks the library '" + name
+        + "', and FUNCTION DUMP covers only one database: restore with "
+          "REPLACE, or first send FUNCTION DELETE or FUNCTION FLUSH");
+  // Otherwise one name would run different code in the two databases.
+  std::set<std::string> others;
+  for (const auto& [name, library] : next.libraries)
+    for (const auto& x : library.functions)
+      others.insert(core::lower(x.name));
+  for (const auto& library : added)
+    for (const auto& x : library.functions)
+      if (next.libraries.count(library.name) == 0
+          && others.count(core::lower(x.name)) != 0)
+        return reply::error("ERR Function " + x.name + " already exists");
+  return {};
 }
 
 catalog_change::catalog_change(redis_call& call, function_cache& cache,
@@ -97,6 +120,8 @@ reply catalog_change::judge(target& x, const function_catalog& old) {
   auto is_selected = &x == &targets_.front();
   auto next = old;
   auto error = edit_.apply(next, is_selected);
+  if (!error.is_error() && !is_selected)
+    error = edit_.check_elsewhere(old, next);
   auto where = "database " + std::to_string(x.database);
   if (error.is_error() && !is_selected)
     error.text += " (in " + where + ")";
@@ -107,6 +132,11 @@ reply catalog_change::judge(target& x, const function_catalog& old) {
       + " would keep a library that this command replaces or deletes, and the "
         "user may not change its functions: name only libraries that it lacks, "
         "or ask its administrator");
+  if (const auto* ks = host_.view().find_keyspace(x.keyspace);
+      !error.is_error() && x.is_affected && ks != nullptr && ks->read_only)
+    return error_of({errc::read_only, false,
+                     "keyspace " + ks->name + " is read-only, so " + where
+                       + " would keep its functions; nothing was changed"});
   return error;
 }
 

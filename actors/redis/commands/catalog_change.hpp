@@ -18,6 +18,10 @@ struct catalog_edit {
   /// Returns an error, or nil. A database other than the selected one gets only
   /// the added libraries of which it has a version.
   core::reply apply(core::function_catalog& catalog, bool is_selected) const;
+  /// The reason to refuse the edit, or nil, from the libraries of a database
+  /// other than the selected one, before and after `apply`.
+  core::reply check_elsewhere(const core::function_catalog& old,
+                              const core::function_catalog& next) const;
 
   /// Only their sources are set at first.
   std::vector<core::function_library> added{};
@@ -25,6 +29,7 @@ struct catalog_edit {
     = core::function_catalog::conflict::refuse;
   std::optional<std::string> deleted{};
   bool deletes_all = false;
+  bool is_restore = false;
 };
 
 /// In Redis a library belongs to the server. A change therefore reaches every

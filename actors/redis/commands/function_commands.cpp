@@ -68,7 +68,7 @@ void function_restore(redis_call& call, function_cache& cache) {
     return call.done(reply::error(
       "ERR the payload is not from FUNCTION DUMP, or has too many libraries"));
   catalog_edit edit{
-    {}, conflict_rule(call, policy == "replace"), {}, policy == "flush"};
+    {}, conflict_rule(call, policy == "replace"), {}, policy == "flush", true};
   for (auto& source : sources)
     edit.added.push_back({{}, std::move(source)});
   change(call, cache, std::move(edit));
@@ -121,6 +121,45 @@ reply describe_library(const core::function_library& library, bool with_code) {
   return result;
 }
 
+/// Lists the libraries that FCALL finds, also those of database 0.
+struct library_list : std::enable_shared_from_this<library_list> {
+  library_list(redis_call& call, function_cache& from)
+    : host(call.host), cache(from),
+      keyspaces(function_keyspaces(call.host, call.client)),
+      done(std::move(call.done)) {}
+
+  void read(size_t next) {
+    if (next == keyspaces.size()) {
+      auto result = reply::array();
+      for (auto& [name, description] : found)
+        result.items.push_back(std::move(description));
+      return done(glob.exhausted()
+                    ? reply::error(core::bounded_glob::too_complex)
+                    : std::move(result));
+    }
+    read_catalog(host, cache, keyspaces[next], done,
+                 [self = shared_from_this(), next](const auto& copy) {
+                   self->add(copy.index->catalog());
+                   self->read(next + 1);
+                 });
+  }
+
+  void add(const function_catalog& catalog) {
+    for (const auto& [name, library] : catalog.libraries)
+      if (found.count(name) == 0 && glob.matches(pattern, lower(name)))
+        found.emplace(name, describe_library(library, with_code));
+  }
+
+  redis_host& host;
+  function_cache& cache;
+  std::vector<uint32_t> keyspaces;
+  reply_to done;
+  std::string pattern;
+  bool with_code = false;
+  core::bounded_glob glob;
+  std::map<std::string, reply> found;
+};
+
 void function_list(redis_call& call, function_cache& cache) {
   const auto& line = call.arguments;
   auto with_code = false;
@@ -137,18 +176,10 @@ void function_list(redis_call& call, function_cache& cache) {
     else
       pattern = lower(line[i]);
   }
-  report_catalog(
-    call, cache,
-    [with_code,
-     names = pattern.value_or("*")](const function_catalog& catalog) {
-      auto result = reply::array();
-      core::bounded_glob glob;
-      for (const auto& [name, library] : catalog.libraries)
-        if (glob.matches(names, lower(name)))
-          result.items.push_back(describe_library(library, with_code));
-      return glob.exhausted() ? reply::error(core::bounded_glob::too_complex)
-                              : result;
-    });
+  auto list = std::make_shared<library_list>(call, cache);
+  list->pattern = pattern.value_or("*");
+  list->with_code = with_code;
+  list->read(0);
 }
 
 void function_dump(redis_call& call, function_cache& cache) {

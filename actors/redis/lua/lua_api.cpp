@@ -196,6 +196,16 @@ constexpr std::pair<const char*, int> constants[]
 
 namespace covey::redis {
 
+void script_client::reset() {
+  constexpr size_t max_kept_arguments = 64;
+  script_client next;
+  if (numbers.size() <= max_kept_arguments) {
+    next.line = std::move(line);
+    next.numbers = std::move(numbers);
+  }
+  *this = std::move(next);
+}
+
 void open_redis_api(lua_State* lua, script_client& client) {
   lua_newtable(lua);
   for (const auto& x : lua_api::functions) {

@@ -21,6 +21,9 @@ using script_command_runner = std::function<core::reply(
 
 /// The running script's connection to the data.
 struct script_client {
+  /// Keeps only the memory of a short command line.
+  void reset();
+
   /// Both are null while a library is being loaded.
   const core::command_catalog* commands = nullptr;
   const script_command_runner* run = nullptr;

@@ -6,14 +6,26 @@ namespace covey::redis {
 
 namespace {
 
-// Keys in the registry.
-constexpr const char* hidden_globals = "globals";
-constexpr const char* globals_proxy = "globals proxy";
+// Their addresses are keys in the registry.
+char hidden_globals = 0;
+char globals_proxy = 0;
 
 constexpr const char* read_only_table = "Attempt to modify a readonly table";
 
 /// Its address is the key of the hidden table in a proxy's metatable.
 char hidden_table_key = 0;
+
+/// Moves the value on top of the stack into the registry.
+void register_as(lua_State* lua, char& key) {
+  lua_pushlightuserdata(lua, &key);
+  lua_insert(lua, -2);
+  lua_rawset(lua, LUA_REGISTRYINDEX);
+}
+
+void push_registered(lua_State* lua, char& key) {
+  lua_pushlightuserdata(lua, &key);
+  lua_rawget(lua, LUA_REGISTRYINDEX);
+}
 
 int refuse_assignment(lua_State* lua) {
   return luaL_error(lua, read_only_table);
@@ -130,20 +142,20 @@ void protect_globals(lua_State* lua) {
   lua_pushcfunction(lua, refuse_undefined_global);
   lua_setfield(lua, -2, "__index");
   lua_setmetatable(lua, -2);
-  lua_setfield(lua, LUA_REGISTRYINDEX, hidden_globals);
+  register_as(lua, hidden_globals);
   lua_getglobal(lua, "_G");
-  lua_setfield(lua, LUA_REGISTRYINDEX, globals_proxy);
+  register_as(lua, globals_proxy);
 }
 
 void set_protected_global(lua_State* lua, const char* name) {
-  lua_getfield(lua, LUA_REGISTRYINDEX, hidden_globals);
+  push_registered(lua, hidden_globals);
   lua_insert(lua, -2);
   lua_setfield(lua, -2, name);
   lua_pop(lua, 1);
 }
 
 void reset_environment(lua_State* lua) {
-  lua_getfield(lua, LUA_REGISTRYINDEX, globals_proxy);
+  push_registered(lua, globals_proxy);
   lua_pushvalue(lua, -1);
   lua_replace(lua, LUA_GLOBALSINDEX);
   lua_setfenv(lua, -2);

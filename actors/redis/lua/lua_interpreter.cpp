@@ -123,7 +123,7 @@ public:
   bool finish() {
     sandbox_.lift_limits();
     lua_settop(lua_, 0);
-    client_ = {};
+    client_.reset();
     return !has_run_out_of_memory_
            && sandbox_.stopped() == lua_sandbox::stop_reason::none
            && std::max(scripts_.size(), by_hash_.size()) <= max_compiled_scripts
@@ -353,8 +353,10 @@ script_outcome interpreter::run(const script_request& request) {
   if (request.reads_only && x->header.size > 0 && !no_writes)
     return {reply::error(
       "ERR Can not execute a script with write flag using *_ro command.")};
-  client_ = {&request.commands, &request.run, request.reads_only || no_writes,
-             request.line[1]};
+  client_.commands = &request.commands;
+  client_.run = &request.run;
+  client_.reads_only = request.reads_only || no_writes;
+  client_.source = request.line[1];
   random_ = request.random;
   error_position_.source = nullptr;
   auto code = call(*x, request);

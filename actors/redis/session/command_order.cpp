@@ -80,7 +80,9 @@ bool command_order::may_start(const redis_request& request,
       && spans_slots(spec, request.arguments, keyspace.group_keys()))
     as_call.reset();
   claim.access = as_call;
-  claim.keys = keyspace.claim(spec.writes, as_call);
+  auto needed = keyspace.claim(spec.writes, as_call);
+  claim.keys.how = needed.how;
+  claim.keys.writes = needed.writes;
   if (claim.is_single_key)
     claim.keys.add(request.arguments[static_cast<size_t>(spec.keys.first)]);
   else

@@ -154,9 +154,10 @@ void record_changes(database& db, row_reader& before,
   if (generation != totals.generation)
     recorder.record_flush();
   const auto& changes = db.changes().changes();
-  auto end = row_key::head(generation, slot_count, {});
-  for (auto i = changes.lower_bound(row_key::head(generation, 0, {}));
-       i != changes.end() && row_order{}(i->first, end); ++i)
+  auto head_at = [&](uint32_t slot) {
+    return changes.lower_bound(row_probe{row_key::head(generation, slot, {})});
+  };
+  for (auto i = head_at(0), end = head_at(slot_count); i != end; ++i)
     recorder.record_key(i->first, i->second);
   feed.end_operation();
 }

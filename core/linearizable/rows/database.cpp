@@ -92,7 +92,8 @@ void note_take(database& db, std::string_view key, std::string_view queue,
   // Blocked clients have no claim to what the same operation has added.
   auto head
     = row_key::head(db.totals().generation, db.context().slot_for(key), key);
-  if (notes.waiters.length(line) > 0 && db.changes().changes().count(head) == 0)
+  if (notes.waiters.length(line) > 0
+      && db.changes().changes().count(row_probe{head}) == 0)
     notes.takes.push_back({line, remaining});
 }
 

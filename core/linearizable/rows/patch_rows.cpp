@@ -71,7 +71,7 @@ std::optional<element_changes> changed_elements(database& db,
   element_changes result;
   constexpr size_t usual_rows = 8;
   rows.reserve(has_buckets ? 0 : usual_rows);
-  for (auto i = all.lower_bound(prefix);
+  for (auto i = all.lower_bound(row_probe{prefix});
        i != all.end()
        && std::string_view{i->first}.substr(0, prefix.size()) == prefix;
        ++i) {

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/rows/ranked_index.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace covey::core {
@@ -12,42 +13,30 @@ constexpr size_t max_node_entries = 32;
 /// DO NOT CHANGE: a key of this size or more has an overflow row.
 constexpr size_t inline_key_bytes = 64;
 
-/// The first 8 bytes as a number, with zeros after the end.
-uint64_t leading_word(std::string_view key) {
-  uint64_t result = 0;
-  key.copy(reinterpret_cast<char*>(&result), sizeof(result));
-  return be64toh(result);
-}
-
 /// The offset after the entry at `at`, whose key has no overflow row.
 size_t end_of_short_entry(std::string_view entries, size_t at, bool is_leaf) {
   at += 1U + static_cast<uint8_t>(entries[at]);
-  for (auto varints = is_leaf ? 0 : 2; varints > 0 && at < entries.size();)
-    varints -= static_cast<uint8_t>(entries[at++]) < 0x80 ? 1 : 0;
+  for (auto varints = is_leaf ? 0 : 2; varints > 0; --varints)
+    while (at < entries.size() && static_cast<uint8_t>(entries[at++]) >= 0x80) {
+    }
   return at;
 }
 
-/// Passes the entries of a node that are certainly less than `key`, without
-/// decoding them. Returns the offset of the last one, or 0.
+/// The offset of the last entry of a node that is less than `key`, or 0. Only
+/// the entries before the first overflow row count.
 size_t skip_smaller_entries(std::string_view entries, bool is_leaf,
                             std::string_view key) {
-  auto key_word = leading_word(key);
-  size_t result = 0;
-  for (size_t at = 0; at + sizeof(key_word) < entries.size();
-       at = end_of_short_entry(entries, at, is_leaf)) {
-    size_t size = static_cast<uint8_t>(entries[at]);
-    uint64_t word = 0;
-    std::memcpy(&word, &entries[at + 1], sizeof(word));
-    word = be64toh(word);
-    if (size < sizeof(word))
-      word &= ~(UINT64_MAX >> 8 * size);
-    if (size >= inline_key_bytes || word > key_word)
-      break;
-    if (word == key_word && !row_order{}(entries.substr(at + 1, size), key))
-      break;
-    result = at;
-  }
-  return result;
+  std::array<uint16_t, max_node_entries> offsets{};
+  auto* end = offsets.begin();
+  for (size_t at = 0; at < entries.size() && end != offsets.end()
+                      && static_cast<uint8_t>(entries[at]) < inline_key_bytes;
+       at = end_of_short_entry(entries, at, is_leaf))
+    *end++ = static_cast<uint16_t>(at);
+  end = std::partition_point(offsets.begin(), end, [&](size_t at) {
+    return is_less_key(
+      entries.substr(at + 1, static_cast<uint8_t>(entries[at])), key);
+  });
+  return end != offsets.begin() ? end[-1] : 0;
 }
 
 } // namespace

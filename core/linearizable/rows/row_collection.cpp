@@ -74,7 +74,7 @@ collection_items& row_collection::read_bucket(std::string_view field) {
   if (head_.size == 0)
     return last_items_;
   auto key = key_of(bucket);
-  if (!was_empty_ || db_.changes().changes().count(key) != 0)
+  if (!was_empty_ || db_.changes().changes().count(row_probe{key}) != 0)
     if (auto row = db_.get_row(key))
       decode_bucket(*row, last_items_);
   return last_items_;

@@ -148,10 +148,10 @@ void assign_head(std::string& result, uint32_t generation, uint32_t slot,
   auto prefix = htobe64(uint64_t{'d'} << 56 | uint64_t{generation} << 24
                         | uint64_t{'h'} << 16 | static_cast<uint16_t>(slot));
   static_assert(sizeof(prefix) == kind_prefix_bytes + sizeof(uint16_t));
-  auto size = sizeof(prefix) + key.size();
-  if (size > result.capacity())
-    result.reserve(size);
-  set_string_size(result, size);
+  auto length = sizeof(prefix) + key.size();
+  if (length > result.capacity())
+    result.reserve(length);
+  set_string_size(result, length);
   std::memcpy(result.data(), &prefix, sizeof(prefix));
   std::copy(key.begin(), key.end(), result.data() + sizeof(prefix));
 }

@@ -22,7 +22,7 @@ std::string prefix_end(std::string prefix) {
 }
 
 std::optional<std::string_view> row_layer::get(std::string_view key) {
-  auto i = changes_.find(key);
+  auto i = changes_.empty() ? changes_.end() : changes_.find(row_probe{key});
   if (i == changes_.end())
     return below_.get(key);
   return i->second.value;
@@ -30,15 +30,15 @@ std::optional<std::string_view> row_layer::get(std::string_view key) {
 
 std::pair<row_layer::change_map::iterator, bool>
 row_layer::find_or_add(std::string_view key) {
-  auto i = changes_.lower_bound(key);
-  if (i != changes_.end() && i->first == key)
+  row_probe wanted{key};
+  auto i = changes_.lower_bound(wanted);
+  if (i != changes_.end() && !row_order{}(wanted, i->first))
     return {i, false};
   if (spare_changes.empty())
-    return {changes_.emplace_hint(i, key, change{}), true};
+    return {changes_.emplace_hint(i, row_name{wanted}, change{}), true};
   auto node = std::move(spare_changes.back());
   spare_changes.pop_back();
-  node.key().clear();
-  byte_writer{node.key()}.raw(key);
+  node.key().become(wanted);
   node.mapped().entry = 0;
   node.mapped().command = {};
   return {changes_.insert(i, std::move(node)), true};
@@ -54,7 +54,7 @@ void row_layer::recycle(change_map::node_type x) {
 
 void row_layer::scan(std::string_view from, std::string_view to,
                      const row_visitor& visit) {
-  auto next = changes_.lower_bound(from);
+  auto next = changes_.lower_bound(row_probe{from});
   auto goes_on = true;
   auto visit_change = [&] {
     const auto& [key, x] = *next++;
@@ -77,7 +77,7 @@ void row_layer::scan(std::string_view from, std::string_view to,
 
 void row_layer::scan_backwards(std::string_view from, std::string_view to,
                                const row_visitor& visit) {
-  auto next = std::make_reverse_iterator(changes_.lower_bound(to));
+  auto next = std::make_reverse_iterator(changes_.lower_bound(row_probe{to}));
   auto goes_on = true;
   auto visit_changes_from = [&](std::string_view first) {
     auto has_first = false;

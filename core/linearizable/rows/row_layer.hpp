@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/linearizable/rows/row_order.hpp"
 
-#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -63,35 +63,6 @@ protected:
 /// than 0xff.
 std::string prefix_end(std::string prefix);
 
-/// The order of std::string_view. Row keys are short, so comparing them word by
-/// word costs much less than a call of memcmp.
-struct row_order {
-  using is_transparent = void;
-
-  [[gnu::always_inline]] bool operator()(std::string_view x,
-                                         std::string_view y) const {
-    constexpr size_t word = sizeof(uint64_t);
-    auto common = std::min(x.size(), y.size());
-    if (common < word)
-      return x < y;
-    // The last word may overlap the one before it.
-    auto last = common - word;
-    for (size_t i = 0; i < last; i += word)
-      if (word_at(x, i) != word_at(y, i))
-        return be64toh(word_at(x, i)) < be64toh(word_at(y, i));
-    return word_at(x, last) != word_at(y, last)
-             ? be64toh(word_at(x, last)) < be64toh(word_at(y, last))
-             : x.size() < y.size();
-  }
-
-private:
-  [[gnu::always_inline]] static uint64_t word_at(std::string_view x, size_t i) {
-    uint64_t result = 0;
-    std::memcpy(&result, x.data() + i, sizeof(result));
-    return result;
-  }
-};
-
 /// Puts and deletes that hide the rows of another reader.
 class row_layer : public row_reader {
 public:
@@ -105,7 +76,7 @@ public:
     /// last. Valid until its operation has ended.
     std::string_view command{};
   };
-  using change_map = std::map<std::string, change, row_order>;
+  using change_map = std::map<row_name, change, row_order>;
 
   /// `below` outlives the layer.
   explicit row_layer(row_reader& below) : below_(below) {}
@@ -119,8 +90,8 @@ public:
     return below_.failed();
   }
 
-  void put(std::string key, std::optional<std::string> value) {
-    changes_[std::move(key)].value = std::move(value);
+  void put(std::string_view key, std::optional<std::string> value) {
+    find_or_add(key).first->second.value = std::move(value);
   }
   /// The change of `key`, and whether it is new. The `value` of a new change is
   /// only memory for reuse, so the caller must overwrite it.

@@ -102,9 +102,8 @@ void intent_table::apply_effects(const intent& x, execution_context context) {
   rows_.atomically(context, [&](database& db) {
     auto& notes = db.notes();
     for_each_effect(x.effects, [&](std::string_view key, auto value) {
-      db.changes().put(std::string{key}, value
-                                           ? std::optional<std::string>{*value}
-                                           : std::nullopt);
+      db.changes().put(key, value ? std::optional<std::string>{*value}
+                                  : std::nullopt);
       if (value && row_key::is_expiry(key))
         notes.next_expiry_ms
           = std::min(notes.next_expiry_ms,
@@ -114,8 +113,8 @@ void intent_table::apply_effects(const intent& x, execution_context context) {
       = std::min(x.effects.size(), context.limits.bytes_written);
     auto& rows = db.changes().changes();
     for (const auto& [key, command] : x.commands)
-      if (auto head = rows.find(
-            row_key::head(totals.generation, context.slot_for(key), key));
+      if (auto head = rows.find(row_probe{
+            row_key::head(totals.generation, context.slot_for(key), key)});
           head != rows.end())
         head->second.command = command;
     for (const auto& encoded : x.changes)

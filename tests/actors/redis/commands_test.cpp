@@ -5,6 +5,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <cctype>
 #include <cstdlib>
 
 namespace commands_test {
@@ -35,6 +36,20 @@ CAF_TEST(neither clients nor scripts can call the procedures of other ports) {
   CAF_CHECK_EQUAL(
     run(R"x(EVAL "return redis.call('foreign', KEYS[1])" 1 k)x").substr(0, 26),
     "-ERR Unknown Redis command");
+}
+
+CAF_TEST(only the name of a row finds it in any case) {
+  const auto& commands = redis::redis_commands();
+  for (const auto& row : commands.rows()) {
+    std::string name{row.name};
+    if (name.empty())
+      continue;
+    name.front() = static_cast<char>(std::toupper(name.front()));
+    CAF_CHECK(commands.find(name) == &row);
+    CAF_CHECK(commands.find('\0' + name) == nullptr);
+    name.front() = '?';
+    CAF_CHECK(commands.find(name) == nullptr);
+  }
 }
 
 CAF_TEST(rows give the key positions) {

@@ -70,7 +70,10 @@ CAF_TEST(rows have the order of strings) {
   for (int i = 0; i < 20'000; ++i) {
     auto x = similar_bytes(random, 30);
     auto y = x.substr(0, random() % 32) + similar_bytes(random, 10);
-    if (row_order{}(x, y) != (x < y) || row_order{}(y, x) != (y < x))
+    row_name name{row_probe{y}};
+    if (row_order{}(row_probe{x}, name) != (x < y)
+        || row_order{}(name, row_probe{x}) != (y < x)
+        || is_less_key(x, y) != (x < y))
       CAF_FAIL("pair " << i);
   }
 }

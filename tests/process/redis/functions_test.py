@@ -210,6 +210,9 @@ class FunctionsTest(FunctionsCase):
                 (["GET", CATALOG], "$-1"),
                 (["DEL", CATALOG], ":0"),
                 (["EVAL", "return redis.call('unlink', KEYS[1])", 1, CATALOG], ":0"),
+                (["MOVE", CATALOG, 1 - database], ":0"),
+                (["COPY", CATALOG, other, "DB", 1 - database], ":0"),
+                (["DUMP", CATALOG], "$-1"),
                 (["SET", CATALOG, "mine"], "+OK"),
                 (["KEYS", "*"], [CATALOG.encode()]),
                 (["RENAME", CATALOG, other], "+OK"),
@@ -220,6 +223,13 @@ class FunctionsTest(FunctionsCase):
             for words, expected in steps:
                 self.assertEqual(client.run(words), expected, words)
             self.assertEqual(len(client.run(["FUNCTION", "LIST"])), 1)
+        first, second = (self.connect("n1", i) for i in range(2))
+        first.run(["SET", CATALOG, "mine"])
+        self.assertEqual(first.run(["COPY", CATALOG, CATALOG, "DB", 1, "REPLACE"]), ":1")
+        self.assertEqual(second.run(["GETDEL", CATALOG]), b"mine")
+        self.assertEqual(first.run(["MOVE", CATALOG, 1]), ":1")
+        self.assertEqual([x.run(["GETDEL", CATALOG]) for x in (first, second)], ["$-1", b"mine"])
+        self.assertEqual([x.run(["FCALL", "f", 0]) for x in (first, second)], [":7", ":7"])
 
     def test_a_block_can_load_a_library_before_its_commands_on_keys(self) -> None:
         client = self.connect("n2")
@@ -231,6 +241,32 @@ class FunctionsTest(FunctionsCase):
 
 
 class TenantsTest(ProcessTest):
+    def test_a_change_that_another_database_cannot_follow_is_refused(self) -> None:
+        cluster = Cluster(1, KEYSPACES)
+        self.own(cluster)
+        port = with_redis(cluster, **{"redis.databases": json.dumps([*KEYSPACES])})["n1"]
+        cluster.start()
+        first, second = (self.enterContext(Connection(port, WAIT_SECONDS)) for _ in range(2))
+        second.run(["SELECT", 1])
+        for client in first, second:
+            wait_until(lambda: client.run(["DBSIZE"]) == ":0", WAIT_SECONDS, "leaders")
+        second.run(["FUNCTION", "LOAD", constant("f", 1)])
+        first.run(["FUNCTION", "LOAD", constant("g", 1)])
+        self.assertEqual([x[1] for x in second.run(["FUNCTION", "LIST"])], [b"f", b"g"])
+
+        renamed = constant("f", 2).replace("name=f", "name=renamed")
+        refusal = first.run(["FUNCTION", "LOAD", "REPLACE", renamed])
+        self.assertEqual(refusal, "-ERR Function f already exists (in database 1)")
+        refusal = first.run(["FUNCTION", "RESTORE", first.run(["FUNCTION", "DUMP"]), "FLUSH"])
+        self.assertIn("the payload lacks the library 'f'", refusal)
+
+        first.run(["FUNCTION", "LOAD", constant("f", 1)])
+        self.done(cluster.covey("keyspace", "alter", "sharded", "--read-only", "on"))
+        wait_until(lambda: "READONLY" in second.run(["DEL", "k"]), WAIT_SECONDS, "the port knows")
+        refusal = first.run(["FUNCTION", "LOAD", "REPLACE", constant("f", 2)])
+        self.assertRegex(refusal, "^-READONLY .* database 1 would keep")
+        self.assertEqual(first.run(["FCALL", "f", 0]), ":1")
+
     def test_a_flush_through_the_memcached_port_keeps_the_libraries(self) -> None:
         cluster = Cluster(1, KEYSPACES)
         self.own(cluster)

@@ -189,6 +189,21 @@ class ScriptsTest(LinearizableCase):
         reply: Any = connection.run(["EVAL", script, "1", "k"])
         self.assertEqual(reply, [",1.5", "#t", "(7", b"txt:a"])
 
+    def test_a_result_is_the_same_with_and_without_a_leader(self) -> None:
+        script = """local holes = {1, 2, 3, 4} holes[3] = nil
+            return {'a', {}, {{'b', 2}, {ok = 'fine'}}, holes, {map = {k = {'v'}}},
+                    {set = {m = true}}, {err = 'ERR no'}}"""
+        expected = [b"a", [], [[b"b", ":2"], "+fine"], [":1", ":2"]]
+        expected += [[b"k", [b"v"]], [b"m"], "-ERR no"]
+        too_deep = "local t = {'x'} for i = 1, 20 do t = {'y', t} end return t"
+        for database in 0, LWW:
+            connection = self.enterContext(Connection(self.ports["n1"]))
+            connection.run(["SELECT", str(database)])
+            calls = [["EVAL", x, "1", "k"] for x in (script, too_deep, script)]
+            replies: Any = connection.run_pipeline(calls)
+            self.assertEqual(replies[::2], [expected] * 2)
+            self.assertIn("reply is too large", replies[1])
+
 
 class FailoverTest(LinearizableCase):
     def test_evalsha_works_after_a_change_of_leader(self) -> None:

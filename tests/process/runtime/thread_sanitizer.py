@@ -150,6 +150,14 @@ class Races(ProcessTest):
                     for x in ("info", "client list", "slowlog get", "script flush", "dbsize")
                 ),
             )
+        # Other workers read the published views while the leaders write.
+        self.retry(
+            *(
+                self.redis("redis-benchmark", x, *size, "--dbnum", "1", "-P", "4", "-t", test)
+                for x in nodes
+                for test in ("set", "get")
+            )
+        )
         lines = "\n".join(json.dumps({"key": f"key {i}", "value": "v"}) for i in range(200))
         self.covey("--keyspace", "lww", "import", "-", "--overwrite", stdin=lines.encode())
         self.covey("--keyspace", "lww", "export")
