@@ -19,17 +19,35 @@ struct call_slots {
 
     void finish(core::reply&& x) override {
       auto to = std::exchange(done, nullptr);
+      end([&] {
+        to(std::move(x));
+      });
+    }
+    void finish_with_items(size_t count, std::string_view encoded) override {
+      if (!done_with_items)
+        return pending_call::finish_with_items(count, encoded);
+      auto to = std::exchange(done_with_items, nullptr);
+      end([&] {
+        to(count, encoded);
+      });
+    }
+    /// Releases the slot before it calls `pass_reply`.
+    template <class F>
+    void end(F pass_reply) {
+      done = nullptr;
+      done_with_items = nullptr;
       arguments = core::argument_list{};
       sources = std::vector<call_source>{};
       own_key.assign({});
       request_traces::scope traced{slots.traces, trace, execution_ns};
       slots.owned_calls.release(*this);
-      to(std::move(x));
+      pass_reply();
     }
 
     call_slots& slots;
     core::key_bytes own_key;
     reply_to done;
+    items_to done_with_items;
     uint64_t trace = 0;
   };
 

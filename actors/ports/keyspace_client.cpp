@@ -365,6 +365,7 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   auto& slots = host_->calls();
   auto& own = slots.owned_calls.take(slots);
   own.done.swap(done);
+  own.done_with_items.swap(x.done_with_items);
   own.own_key.assign(x.keys.first());
   own.procedure = &x.procedure;
   own.arguments.swap(x.arguments);

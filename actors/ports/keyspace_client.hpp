@@ -31,6 +31,8 @@ struct procedure_call {
   call_messages messages = call_messages::none;
   std::vector<call_source> sources{};
   bool needs_executor = false;
+  /// If set, it may get a reply with items instead of `done`, without a tree.
+  items_to done_with_items{};
 };
 
 /// What `keyspace_client::watch` has seen.

@@ -5,6 +5,7 @@
 #include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -47,6 +48,9 @@ struct call_source {
   /// May be null. Its owner learns from it when the call has ended.
   std::shared_ptr<const void> use{};
 };
+
+/// Takes the valid encoding of a reply that has `count` items.
+using items_to = std::function<void(size_t count, std::string_view encoded)>;
 
 /// The caller owns it, and keeps it in place until one of the `finish`
 /// functions is called, or the port stops.

@@ -77,11 +77,11 @@ client_rights::refusal(const command_rule* rule,
     return "NOPERM unknown or unsupported subcommand of '" + lower(line.front())
            + "'";
   return "NOPERM this user has no permissions to run the '" + rule->name()
-         + "' command: " + *missing;
+         + "' command: " + explain(*missing);
 }
 
 uint32_t client_rights::met_needs(size_t database) const {
-  const std::vector<std::string> within_database(3);
+  static const std::vector<std::string> within_database(3);
   uint32_t result = 0;
   for (uint32_t i = 0; i <= static_cast<uint32_t>(command_need::cluster_admin);
        ++i)
@@ -90,7 +90,7 @@ uint32_t client_rights::met_needs(size_t database) const {
   return result;
 }
 
-std::optional<std::string>
+std::optional<client_rights::missing_right>
 client_rights::lacks(command_need need, const std::vector<std::string>& line,
                      size_t database) const {
   auto count = by_database_.size();
@@ -126,20 +126,28 @@ client_rights::lacks(command_need need, const std::vector<std::string>& line,
   }
 }
 
-std::optional<std::string> client_rights::lacks(keyspace_right right,
-                                                size_t database) const {
+std::optional<client_rights::missing_right>
+client_rights::lacks(keyspace_right right, size_t database) const {
   if (has(right, database))
     return std::nullopt;
+  return database_right{right, database};
+}
+
+std::optional<client_rights::missing_right>
+client_rights::lacks(cluster_role role) const {
+  if (may_.has(role))
+    return std::nullopt;
+  return role;
+}
+
+std::string client_rights::explain(const missing_right& x) const {
+  if (const auto* role = std::get_if<cluster_role>(&x))
+    return core::refusal(who_.cluster, may_, *role);
+  auto [right, database] = std::get<database_right>(x);
   if (database >= by_database_.size())
     return "the database no longer exists";
   return core::refusal(who_.cluster, may_, right,
                        (*policy_.databases)[database]);
-}
-
-std::optional<std::string> client_rights::lacks(cluster_role role) const {
-  if (may_.has(role))
-    return std::nullopt;
-  return core::refusal(who_.cluster, may_, role);
 }
 
 } // namespace covey::core

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace covey::core {
@@ -76,12 +77,20 @@ public:
   uint32_t met_needs(size_t database) const;
 
 private:
-  /// These say what is missing, or return nothing.
-  std::optional<std::string> lacks(command_need need,
-                                   const std::vector<std::string>& line,
-                                   size_t database) const;
-  std::optional<std::string> lacks(keyspace_right right, size_t database) const;
-  std::optional<std::string> lacks(cluster_role role) const;
+  struct database_right {
+    keyspace_right right;
+    size_t database;
+  };
+  using missing_right = std::variant<database_right, cluster_role>;
+
+  /// These return what is missing, or nothing.
+  std::optional<missing_right> lacks(command_need need,
+                                     const std::vector<std::string>& line,
+                                     size_t database) const;
+  std::optional<missing_right> lacks(keyspace_right right,
+                                     size_t database) const;
+  std::optional<missing_right> lacks(cluster_role role) const;
+  std::string explain(const missing_right& x) const;
 
   port_policy policy_;
   redis_identity who_;

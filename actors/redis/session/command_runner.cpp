@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 namespace covey::redis {
 
@@ -44,7 +45,8 @@ reply check_key_sizes(const redis_call& call, const core::keyspace* ks) {
 
 void command_runner::call_procedure(redis_call& call,
                                     const keyspace_client& keyspace,
-                                    call_access access) {
+                                    call_access access,
+                                    items_to done_with_items) {
   const auto& spec = *call.spec;
   procedure_call x{
     commands_.procedure_for(spec), {}, access, keyspace.group_keys()};
@@ -72,6 +74,7 @@ void command_runner::call_procedure(redis_call& call,
         error.is_error())
       return call.done(std::move(error));
   x.arguments = std::move(call.arguments);
+  x.done_with_items = std::move(done_with_items);
   keyspace.call(std::move(x), std::move(call.done));
 }
 
@@ -100,6 +103,8 @@ void command_runner::run_single_key_call(connection_state& connection,
 
 void command_runner::run(const core::command_spec& spec, redis_call&& call) {
   call.spec = &spec;
+  // A handler may replace `done`, and then run another command.
+  auto done_with_items = std::exchange(call.done_with_items, nullptr);
   if (spec.name.empty())
     return reject_unknown(call);
   if (!spec.accepts_count(call.arguments.size()))
@@ -109,7 +114,7 @@ void command_runner::run(const core::command_spec& spec, redis_call&& call) {
                            ? call.connection->keyspace
                            : own.emplace(call.keyspace());
   if (auto access = access_of(call.host, keyspace, spec, call.arguments)) {
-    call_procedure(call, keyspace, *access);
+    call_procedure(call, keyspace, *access, std::move(done_with_items));
   } else if (spec.needs_linearizable()) {
     call.done(needs_linearizable(spec));
   } else if (auto error = check_key_sizes(call, keyspace.keyspace());

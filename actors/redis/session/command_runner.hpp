@@ -41,7 +41,7 @@ private:
     return spec.has(flag::script) || roles_.tracking_of(client.id) != nullptr;
   }
   void call_procedure(redis_call& call, const keyspace_client& keyspace,
-                      call_access access);
+                      call_access access, items_to done_with_items);
 
   redis_host& host_;
   const core::command_catalog& commands_;

@@ -19,6 +19,8 @@ struct redis_call {
   bool joins_pipeline = false;
   /// Set by `command_runner`.
   const core::command_spec* spec = nullptr;
+  /// May be set. Only `command_runner` uses it, as in `procedure_call`.
+  items_to done_with_items{};
 
   /// Takes the arguments without the name of the command.
   std::vector<std::string> take_operands() {

@@ -267,8 +267,14 @@ void redis_session::run_in_port(redis_request& request,
     if (auto* found = slots.find(id))
       found->end(x);
   };
+  auto done_with_items = [&slots = worker_.slots, id = command.id](
+                           size_t count, std::string_view encoded) {
+    if (auto* found = slots.find(id))
+      found->finish_with_items(count, encoded);
+  };
   worker_.runner.run(spec, {host_, state_->client, std::move(request.arguments),
-                            done, state_.get(), command.claim.joins_pipeline});
+                            done, state_.get(), command.claim.joins_pipeline,
+                            &spec, done_with_items});
 }
 
 void redis_session::end_command(running_command& command, const reply& x,

@@ -196,7 +196,7 @@ class ScriptsTest(LinearizableCase):
         expected = [b"a", [], [[b"b", ":2"], "+fine"], [":1", ":2"]]
         expected += [[b"k", [b"v"]], [b"m"], "-ERR no"]
         too_deep = "local t = {'x'} for i = 1, 20 do t = {'y', t} end return t"
-        for database in 0, LWW:
+        for database in DEFAULT, LWW:
             connection = self.enterContext(Connection(self.ports["n1"]))
             connection.run(["SELECT", str(database)])
             calls = [["EVAL", x, "1", "k"] for x in (script, too_deep, script)]
