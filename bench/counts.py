@@ -72,7 +72,7 @@ BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
     (2, "lww", "GET", "batch"): {"peer_sends": 0.31, "messages": 2},
 }
 ONE_NODE_BUDGETS: dict[tuple[int, str, str, str], dict[str, float]] = {
-    (1, "linearizable", "GET", "pipeline"): {"instructions": 4_950},
+    (1, "linearizable", "GET", "pipeline"): {"instructions": 4_370},
     (2, "linearizable", "GET", "batch"): {"messages": 0.02},
 }
 # In this order, because reads follow their writes.

@@ -59,7 +59,7 @@ BUDGETS: dict[Case, Counts] = {
     ("HGETALL-10", "batch"): {"instructions": 55_000},
     ("ZADD", "batch"): {"instructions": 120_000, "busiest": 75_000},
     ("MULTI", "batch"): {"instructions": 80_000, "syscalls": 4.2},
-    ("job-finish", "batch"): {"instructions": 410_000},
+    ("job-finish", "batch"): {"instructions": 322_000},
     ("PutItem", "batch"): {"instructions": 135_000},
     ("GetItem", "batch"): {"instructions": 103_000},
     ("HGETALL-used", "leader"): {"instructions": 123_000},

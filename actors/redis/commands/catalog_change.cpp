@@ -5,6 +5,7 @@
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/services/script_exchange.hpp"
+#include "covey/core/base/hash.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
 
@@ -20,6 +21,8 @@ using core::reply;
 
 /// Each failed attempt means that another client's change has succeeded.
 constexpr uint32_t max_catalog_attempts = 100;
+constexpr const char* keeps_changing
+  = "TRYAGAIN other clients keep changing the functions";
 
 } // namespace
 
@@ -141,41 +144,70 @@ reply catalog_change::judge(target& x, const function_catalog& old) {
 }
 
 void catalog_change::survey() {
-  struct progress {
-    size_t left = 0;
-    reply error;
-    /// Of the first target that has one.
-    size_t error_at = SIZE_MAX;
-  };
-  auto all = std::make_shared<progress>(progress{targets_.size(), {}});
+  auto all = std::make_shared<findings>();
+  all->left = targets_.size();
   for (size_t i = 0; i < targets_.size(); ++i) {
     reply_to add = [this, self = shared_from_this(), all, i](reply verdict) {
       if (verdict.is_error() && i < all->error_at) {
         all->error = std::move(verdict);
         all->error_at = i;
       }
-      if (--all->left > 0)
-        return;
-      if (all->error.is_error())
-        return done_(std::move(all->error));
-      if (edit_.deleted && !accepts_absent_
-          && std::none_of(targets_.begin(), targets_.end(),
-                          std::mem_fn(&target::is_affected)))
-        return done_(reply::error("ERR Library not found"));
-      write_next();
+      if (--all->left == 0)
+        conclude(*all);
     };
     read_catalog(host_, cache_, targets_[i].keyspace, add,
-                 [this, add, i](const function_cache::copy& x) {
+                 [this, add, all, i](const function_cache::copy& x) {
+                   all->compare(edit_, x.index->catalog());
+                   ++all->catalogs;
                    add(judge(targets_[i], x.index->catalog()));
                  });
   }
+}
+
+void catalog_change::findings::compare(const catalog_edit& edit,
+                                       const function_catalog& catalog) {
+  std::set<std::string> added;
+  for (const auto& library : edit.added)
+    for (const auto& x : library.functions)
+      added.insert(core::lower(x.name));
+  auto note = [this](std::string name, const core::function_library& library) {
+    auto hash = core::hash64(library.source);
+    if (sources.try_emplace(std::move(name), hash).first->second != hash)
+      disagree = true;
+  };
+  for (const auto& x : edit.added)
+    if (auto found = catalog.libraries.find(x.name);
+        found != catalog.libraries.end())
+      note("library " + x.name, found->second);
+  for (const auto& [name, library] : catalog.libraries)
+    for (const auto& x : library.functions)
+      if (added.count(core::lower(x.name)) != 0)
+        note("function " + core::lower(x.name), library);
+}
+
+void catalog_change::conclude(const findings& x) {
+  if (is_checking_ && x.catalogs == targets_.size() && !x.disagree)
+    return finish(result_);
+  if (x.error.is_error())
+    return finish(x.error);
+  if (edit_.deleted && !accepts_absent_
+      && std::none_of(targets_.begin(), targets_.end(),
+                      std::mem_fn(&target::is_affected)))
+    return finish(reply::error("ERR Library not found"));
+  if (is_checking_ && ++attempts_ >= max_catalog_attempts)
+    return finish(reply::error(keeps_changing));
+  // Two changes that both wrote again would only swap their databases.
+  if (is_checking_ && host_.random() % 2 == 0)
+    return survey();
+  next_ = 0;
+  write_next();
 }
 
 void catalog_change::write_next() {
   while (next_ < targets_.size() && !targets_[next_].is_affected)
     ++next_;
   if (next_ == targets_.size())
-    return finish(result_);
+    return check();
   auto self = shared_from_this();
   read_catalog(
     host_, cache_, targets_[next_].keyspace,
@@ -185,6 +217,16 @@ void catalog_change::write_next() {
     [self](const function_cache::copy& old) {
       self->write(old);
     });
+}
+
+void catalog_change::check() {
+  if (!may_have_written_ || targets_.size() == 1 || edit_.added.empty())
+    return finish(result_);
+  is_checking_ = true;
+  edit_.deletes_all = edit_.is_restore = false;
+  if (edit_.on_conflict == function_catalog::conflict::refuse)
+    edit_.on_conflict = function_catalog::conflict::accept_equal;
+  survey();
 }
 
 void catalog_change::write(const function_cache::copy& old) {
@@ -230,9 +272,8 @@ void catalog_change::finish_write(const reply& outcome) {
     may_have_written_ = may_have_written_ || may_have_applied(outcome);
     return finish(outcome);
   }
-  if (outcome.number == 0 && ++attempts_ == max_catalog_attempts)
-    return finish(
-      reply::error("TRYAGAIN other clients keep changing the functions"));
+  if (outcome.number == 0 && ++attempts_ >= max_catalog_attempts)
+    return finish(reply::error(keeps_changing));
   if (outcome.number != 0) {
     may_have_written_ = true;
     ++next_;

@@ -6,6 +6,8 @@
 #include "covey/actors/redis/session/redis_call.hpp"
 #include "covey/core/flow/source_window.hpp"
 
+#include <map>
+
 namespace covey::redis {
 
 /// Passes a new copy of the catalog to `use`, or an error to `done`.
@@ -53,11 +55,35 @@ private:
     bool is_affected = false;
   };
 
+  /// Of one survey.
+  struct findings {
+    /// Notes the code that `catalog` has for the edit's libraries and
+    /// functions.
+    void compare(const catalog_edit& edit,
+                 const core::function_catalog& catalog);
+
+    /// The reads that have not ended, and those that have succeeded.
+    size_t left = 0;
+    size_t catalogs = 0;
+    core::reply error;
+    /// Of the first target that has one.
+    size_t error_at = SIZE_MAX;
+    /// The hash of the first source that was found for each name.
+    std::map<std::string, uint64_t> sources;
+    /// Two databases have different code for one name.
+    bool disagree = false;
+  };
+
+  /// Reads and judges all catalogs.
   void survey();
+  void conclude(const findings& x);
   /// Returns the reason to refuse the change, or nil.
   core::reply judge(target& x, const core::function_catalog& old);
   /// Changes the targets one by one.
   void write_next();
+  /// A concurrent change may have overtaken this one in some databases. The
+  /// change that writes last finds that out, and writes again.
+  void check();
   void write(const function_cache::copy& old);
   /// Returns false if the write must wait for room. It then starts again.
   bool reserve_copy(const core::function_catalog& next);
@@ -80,6 +106,7 @@ private:
   size_t next_ = 0;
   uint32_t attempts_ = 0;
   bool may_have_written_ = false;
+  bool is_checking_ = false;
   /// For the copy of all libraries in the request that is in flight.
   core::source_window::reservation copies_;
 };

@@ -204,7 +204,8 @@ private:
       ++count;
     auto has_values = what == reply::kind::map;
     core::reply_items items{sink_, what, has_values ? 2 * count : count};
-    for (lua_pushnil(lua_); !is_too_large() && lua_next(lua_, -2) != 0;) {
+    for (lua_pushnil(lua_); !is_too_large() && lua_next(lua_, -2) != 0;
+         --count) {
       lua_pushvalue(lua_, -2);
       pop_into(items, depth);
       if (has_values)
@@ -212,6 +213,9 @@ private:
       else
         lua_pop(lua_, 1);
     }
+    // The collector may have removed entries of a weak table meanwhile.
+    for (count *= has_values ? 2 : 1; count > 0 && !is_too_large(); --count)
+      items.add({});
     return items.finish();
   }
 

@@ -107,7 +107,9 @@ reply move_key(database& db, const command_line& line, bool replaces) {
   auto target = db.find(line[2]);
   if (target && !replaces)
     return reply::integer(0);
-  if (line[1] != line[2]) {
+  // The private key and its substitute are two names of one key.
+  if (public_name(line[1]).value_or(line[1])
+      != public_name(line[2]).value_or(line[2])) {
     db.remove(line[1], *source, true);
     db.store(line[2], std::move(*source), target);
   }

@@ -181,6 +181,15 @@ class FunctionsTest(FunctionsCase):
         for words in ["FCALL", "f", "0"], ["FUNCTION", "LOAD", constant("f", 2)]:
             self.assertIn("needs a keyspace with the policy 'linearizable'", leaderless.run(words))
 
+    def test_concurrent_changes_leave_all_databases_on_one_version(self) -> None:
+        clients = [self.connect("n1", 0), self.connect("n2", 1)]
+        for version in range(0, 20, 2):
+            for i, client in enumerate(clients):
+                client.send(["FUNCTION", "LOAD", "REPLACE", constant("f", version + i)])
+            self.assertEqual([x.read() for x in clients], [b"f", b"f"])
+            first, second = (x.run(["FCALL", "f", 0]) for x in clients)
+            self.assertEqual(first, second)
+
     def test_a_waiting_call_runs_no_replaced_version(self) -> None:
         library = (
             "#!lua name=f\nredis.register_function('f', function(keys)"

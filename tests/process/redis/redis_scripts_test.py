@@ -204,6 +204,14 @@ class ScriptsTest(LinearizableCase):
             self.assertEqual(replies[::2], [expected] * 2)
             self.assertIn("reply is too large", replies[1])
 
+    def test_a_weak_table_that_shrinks_gives_a_whole_reply(self) -> None:
+        script = """local t = setmetatable({}, {__mode = 'v'}) for i = 1, 200 do t[i] = {} end
+            local garbage = string.rep('x', ARGV[1] * 1000) return {map = t}"""
+        connection = self.enterContext(Connection(self.ports["n1"]))
+        connection.run(["SELECT", str(DEFAULT)])
+        replies = [connection.run(["EVAL", script, "1", "k", str(n)]) for n in range(300)]
+        self.assertEqual([x for x in replies if not isinstance(x, list)], [])
+
 
 class FailoverTest(LinearizableCase):
     def test_evalsha_works_after_a_change_of_leader(self) -> None:
