@@ -118,12 +118,15 @@ reply delete_consumer(database& db, const command_line& line) {
 
 reply xgroup(database& db, const command_line& line) {
   static const std::vector<subcommand> table{
-    {"create", -5, create_group,
+    {"xgroup|create", -5, create_group,
      "CREATE key group id|$ [MKSTREAM] [ENTRIESREAD count]"},
-    {"createconsumer", 5, create_consumer, "CREATECONSUMER key group consumer"},
-    {"delconsumer", 5, delete_consumer, "DELCONSUMER key group consumer"},
-    {"destroy", 4, destroy_group, "DESTROY key group"},
-    {"setid", -5, set_group_id, "SETID key group id|$ [ENTRIESREAD count]"}};
+    {"xgroup|createconsumer", 5, create_consumer,
+     "CREATECONSUMER key group consumer"},
+    {"xgroup|delconsumer", 5, delete_consumer,
+     "DELCONSUMER key group consumer"},
+    {"xgroup|destroy", 4, destroy_group, "DESTROY key group"},
+    {"xgroup|setid", -5, set_group_id,
+     "SETID key group id|$ [ENTRIESREAD count]"}};
   return run_subcommand("XGROUP", table, db, line);
 }
 

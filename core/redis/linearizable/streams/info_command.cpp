@@ -152,9 +152,9 @@ reply consumers_info(database& db, const command_line& line) {
 
 reply xinfo(database& db, const command_line& line) {
   static const std::vector<subcommand> table{
-    {"consumers", 4, consumers_info, "CONSUMERS key group"},
-    {"groups", 3, groups_info, "GROUPS key"},
-    {"stream", -3, stream_info, "STREAM key [FULL [COUNT count]]"}};
+    {"xinfo|consumers", 4, consumers_info, "CONSUMERS key group"},
+    {"xinfo|groups", 3, groups_info, "GROUPS key"},
+    {"xinfo|stream", -3, stream_info, "STREAM key [FULL [COUNT count]]"}};
   return run_subcommand("XINFO", table, db, line);
 }
 

@@ -52,9 +52,9 @@ reply run_subcommand(std::string_view command,
   auto name = lower(line[1]);
   auto full_name = lower(command) + '|' + name;
   for (const auto& x : table)
-    if (x.name == name)
+    if (x.name == full_name)
       return on_rows::run(
-        command_spec{full_name, x.arity, 0, x.run}.notifies(xgroup_events), db,
+        command_spec{x.name, x.arity, 0, x.run}.notifies(xgroup_events), db,
         line);
   if (name != "help")
     return reply::error("ERR unknown subcommand '"

@@ -57,6 +57,7 @@ private:
 
 /// Handles a command line whose second word selects it.
 struct subcommand {
+  /// A literal such as "xgroup|create". The change feed refers to it.
   std::string_view name;
   /// As `command_spec::arity`.
   int arity;
