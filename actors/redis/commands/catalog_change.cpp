@@ -196,9 +196,11 @@ void catalog_change::conclude(const findings& x) {
     return finish(reply::error("ERR Library not found"));
   if (is_checking_ && ++attempts_ >= max_catalog_attempts)
     return finish(reply::error(keeps_changing));
-  // Two changes that both wrote again would only swap their databases.
+  // Two changes that both wrote again at once would only swap their databases.
   if (is_checking_ && host_.random() % 2 == 0)
-    return survey();
+    return cache_.after_tick([self = shared_from_this()] {
+      self->survey();
+    });
   next_ = 0;
   write_next();
 }
