@@ -228,7 +228,7 @@ add_subdirectory(process)
 add_subdirectory(histories)
 
 add_dependencies(covey_unit_tests chaos_test)
-add_dependencies(covey_gate_programs coveyd covey covey_bench covey_hindrance)
+add_dependencies(covey_gate_programs coveyd covey covey_bench covey_counts_shim covey_hindrance)
 covey_add_programs(covey_gate_programs storage/crash storage/faults process ../examples)
 add_dependencies(covey_slow_programs covey_gate_programs covey_simulate covey_chaos_load)
 # Some tests run the programs of the benchmarks, and the others must still compile.
