@@ -159,8 +159,8 @@ void coordinator_state::advance(pending_request& r, next_step step) {
   switch (step) {
     case next_step::wait:
       if (r.is<pending_scan>())
-        for (auto& get : scans_.take_gets())
-          admit(caf::actor_cast<client_asker_actor>(self_), get);
+        for (auto& read : scans_.take_reads())
+          admit(caf::actor_cast<client_asker_actor>(self_), read);
       return;
     case next_step::finish:
       // The copy outlives the request.
@@ -447,7 +447,9 @@ coordinator_actor::behavior_type coordinator_state::make_behavior() {
     [this](client_answers& batch) {
       handle([&] {
         for (auto& a : batch.answers)
-          scans_.on_get_response(a);
+          scans_.on_read_response(a);
+        for (auto& read : scans_.take_reads())
+          admit(caf::actor_cast<client_asker_actor>(self_), read);
       });
     },
     [this](peer_up_atom, uint16_t member, const replica_actor& link) {

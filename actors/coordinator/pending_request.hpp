@@ -143,6 +143,15 @@ struct joined_get {
 };
 
 /// One page of a scan.
+/// A page that continues beyond its first range of slots.
+struct growing_page {
+  client_answer page;
+  uint64_t bytes = 0;
+  size_t ranges = 0;
+  /// The ranges that are being read: the last slot of each, and its page.
+  std::vector<std::pair<uint16_t, client_answer>> ahead;
+};
+
 struct pending_scan {
   pending_scan(core::requirement need, const core::home_order& order,
                const core::placed_keyspace& keyspace)
@@ -151,11 +160,15 @@ struct pending_scan {
   core::scan_core progress;
   /// The last slot with the same homes.
   uint16_t last_slot = 0;
+  uint16_t last_wanted_slot = 0;
   uint32_t max_bytes = 0;
+  uint64_t began_us = 0;
   core::shared_bytes prefix;
-  /// Rows that were read again, each by a get of its own, and how many of these
-  /// have not ended.
+  /// Rows that were read again, each by a get of its own.
   std::map<size_t, scan_entry> read_again;
+  /// Set once the first range is complete.
+  std::unique_ptr<growing_page> growing;
+  /// The gets, or the scans of further ranges, that have not ended.
   size_t awaited = 0;
 };
 

@@ -1,10 +1,43 @@
 #include "covey/actors/coordinator/scan_path.hpp"
 
 #include "covey/actors/coordinator/read_results.hpp"
+#include "covey/core/leaderless/quorums/scan_ahead.hpp"
 
 #include <algorithm>
 
 namespace covey {
+
+namespace {
+
+/// The last slot from `first` on with the same homes, in the same shard.
+uint16_t end_of_range(const pending_request& r, uint16_t first,
+                      uint32_t shards) {
+  auto homes = r.keyspace->at(first);
+  auto shard = core::shard_of(first, shards);
+  auto last = first;
+  for (; last < r.as<pending_scan>().last_wanted_slot; ++last)
+    if (auto next = static_cast<uint16_t>(last + 1);
+        core::shard_of(next, shards) != shard
+        || !core::same_homes(homes, r.keyspace->at(next)))
+      break;
+  return last;
+}
+
+uint64_t bytes_of_entries(const client_answer& x) {
+  uint64_t bytes = 0;
+  for (const auto& entry : x.entries) {
+    bytes += entry.key.size() + entry.record.size();
+    for (const auto& value : entry.values)
+      bytes += value.size();
+  }
+  return bytes;
+}
+
+bool has_whole_range(const client_answer& x, uint16_t last_slot) {
+  return x.next_slot > last_slot && x.next_after_key.empty();
+}
+
+} // namespace
 
 next_step scan_path::start(pending_request& r, const client_scan& range,
                            const core::requirement& need) {
@@ -12,11 +45,9 @@ next_step scan_path::start(pending_request& r, const client_scan& range,
     = r.kind.emplace<pending_scan>(need, cx_.router.rank(r.list), *r.keyspace);
   scan.prefix = range.prefix;
   scan.max_bytes = range.max_bytes;
-  // A page ends where the replicas change.
-  scan.last_slot = r.slot;
-  while (scan.last_slot < range.last_slot
-         && core::same_homes(r.list, r.keyspace->at(scan.last_slot + 1)))
-    ++scan.last_slot;
+  scan.began_us = cx_.now_us;
+  scan.last_wanted_slot = range.last_slot;
+  scan.last_slot = end_of_range(r, r.slot, cx_.node->shards);
   if (!need.possible(cx_.router.unreachable(r.list))
       && cx_.router.expects_replica(r.list, cx_.now_us))
     return next_step::await_replicas;
@@ -33,10 +64,8 @@ next_step scan_path::act(pending_request& r,
     return action.fail ? fail(r, read_error_code(r, errc::unavailable))
                        : next_step::wait;
   reread_doubtful_rows(r);
-  if (scan.awaited > 0)
-    return next_step::wait;
-  succeed(r);
-  return next_step::finish;
+  return scan.awaited == 0 && end_first_range(r) ? next_step::finish
+                                                 : next_step::wait;
 }
 
 next_step scan_path::on_response(pending_request& r, const ticket& sent,
@@ -68,7 +97,7 @@ next_step scan_path::fail(const pending_request& r, errc code) {
 next_step scan_path::replan(pending_request& r) {
   const auto& scan = r.as<pending_scan>();
   client_scan range{{{r.records}, scan.prefix, r.slot, scan.max_bytes},
-                    scan.last_slot};
+                    scan.last_wanted_slot};
   r.next_plan();
   r.held = {};
   if (const auto* need = cx_.planner.relocate(r))
@@ -77,53 +106,109 @@ next_step scan_path::replan(pending_request& r) {
   return next_step::finish;
 }
 
+client_op& scan_path::add_read(pending_request& r, size_t index) {
+  auto left_us = std::max(r.deadline_us, cx_.now_us) - cx_.now_us;
+  auto& read = unsent_reads_.emplace_back();
+  read.id = ++last_read_;
+  read.keyspace = r.keyspace->id;
+  read.level = r.level;
+  // If the read times out, there is time left to respond without it.
+  read.deadline_us = cx_.now_us + left_us / 2;
+  read.local = r.local;
+  read.latest_only = r.latest_only;
+  read.epoch = cx_.router.view()->id();
+  reads_.emplace(read.id,
+                 std::pair{r.ticket_for(0, op_purpose::request), index});
+  ++r.as<pending_scan>().awaited;
+  return read;
+}
+
 void scan_path::reread_doubtful_rows(pending_request& r) {
   auto& scan = r.as<pending_scan>();
-  auto left_us = std::max(r.deadline_us, cx_.now_us) - cx_.now_us;
   for (auto row : scan.progress.doubtful()) {
     if (scan.awaited == max_gets)
       break;
-    auto& get = unsent_gets_.emplace_back();
+    auto& get = add_read(r, row);
     get.emplace<client_get>().records = true;
-    get.id = ++last_get_;
-    get.keyspace = r.keyspace->id;
     get.key.assign(scan.progress.rows()[row].first);
-    get.level = r.level;
-    // If the get times out, there is time left to respond from the pages.
-    get.deadline_us = cx_.now_us + left_us / 2;
-    get.local = r.local;
-    get.latest_only = r.latest_only;
-    get.epoch = cx_.router.view()->id();
-    gets_.emplace(get.id, std::pair{r.ticket_for(0, op_purpose::request), row});
-    ++scan.awaited;
   }
 }
 
-void scan_path::on_get_response(client_answer& a) {
-  auto get = gets_.extract(a.id);
-  if (!get)
+void scan_path::on_read_response(client_answer& a) {
+  auto read = reads_.extract(a.id);
+  if (!read)
     return;
-  auto [t, row] = get.mapped();
+  auto [t, index] = read.mapped();
   auto* r = requests_.find(t);
   if (r == nullptr || r->plan != t.plan)
     return;
   auto& scan = r->as<pending_scan>();
   r->held.absorb(std::move(a.charge));
-  if (a.code == errc::none)
-    scan.read_again[row] = std::move(a.entries.front());
-  if (--scan.awaited > 0)
-    return;
-  succeed(*r);
-  requests_.remove(t);
+  if (scan.growing)
+    scan.growing->ahead[index].second = std::move(a);
+  else if (a.code == errc::none)
+    scan.read_again[index] = std::move(a.entries.front());
+  if (--scan.awaited == 0
+      && (scan.growing ? add_further_ranges(*r) : end_first_range(*r)))
+    requests_.remove(t);
 }
 
-void scan_path::succeed(pending_request& r) {
+bool scan_path::add_further_ranges(pending_request& r) {
+  auto& scan = r.as<pending_scan>();
+  auto& [page, bytes, ranges, ahead] = *scan.growing;
+  for (auto& [last_slot, next] : std::exchange(ahead, {})) {
+    auto added = bytes_of_entries(next);
+    // The client's next request gets a failure first hand.
+    if (next.code != errc::none || bytes + added > scan.max_bytes)
+      return continue_or_respond(r, false);
+    bytes += added;
+    ++ranges;
+    std::move(next.entries.begin(), next.entries.end(),
+              std::back_inserter(page.entries));
+    page.next_slot = next.next_slot;
+    page.next_after_key = next.next_after_key;
+    if (!has_whole_range(next, last_slot))
+      return continue_or_respond(r, false);
+  }
+  return continue_or_respond(r, true);
+}
+
+bool scan_path::continue_or_respond(pending_request& r, bool may_continue) {
+  auto& scan = r.as<pending_scan>();
+  auto& [page, bytes, ranges, ahead] = *scan.growing;
+  // Ranges whose rows do not match the prefix take time, but no bytes.
+  constexpr uint64_t time_reserve = 8;
+  auto has_time
+    = cx_.now_us + time_reserve * (cx_.now_us - scan.began_us) < r.deadline_us;
+  auto count = may_continue && has_time
+                 ? core::ranges_to_scan_ahead(ranges, bytes, scan.max_bytes)
+                 : 0;
+  for (auto slot = page.next_slot;
+       ahead.size() < count && slot <= scan.last_wanted_slot;
+       slot = ahead.back().first + 1U) {
+    auto first = static_cast<uint16_t>(slot);
+    auto last = end_of_range(r, first, cx_.node->shards);
+    // Each may take several times its share, because ranges differ in size.
+    auto max_bytes = static_cast<uint32_t>((scan.max_bytes - bytes)
+                                           / std::max<size_t>(count / 8, 1));
+    add_read(r, ahead.size()).body = client_scan{
+      {{r.records}, scan.prefix, first, std::max(max_bytes, 1U)}, last};
+    ahead.emplace_back(last, client_answer{});
+  }
+  if (!ahead.empty())
+    return false;
+  page.charge = {cx_.node->worker.answers, bytes};
+  cx_.respond(r, std::move(page));
+  return true;
+}
+
+bool scan_path::end_first_range(pending_request& r) {
   auto& scan = r.as<pending_scan>();
   const auto& progress = scan.progress;
-  client_answer result;
+  scan.growing = std::make_unique<growing_page>();
+  auto& result = scan.growing->page;
   result.next_slot = progress.next_slot();
   result.next_after_key.assign(progress.next_after_key());
-  uint64_t bytes = 0;
   for (size_t i = 0; i < progress.rows().size(); ++i) {
     const auto& [key, record] = progress.rows()[i];
     auto again = scan.read_again.find(i);
@@ -138,13 +223,11 @@ void scan_path::succeed(pending_request& r) {
     } else {
       entry.record.clear();
     }
-    bytes += key.size() + entry.record.size();
-    for (const auto& value : entry.values)
-      bytes += value.size();
     result.entries.push_back(std::move(entry));
   }
-  result.charge = {cx_.node->worker.answers, bytes};
-  cx_.respond(r, std::move(result));
+  scan.growing->bytes = bytes_of_entries(result);
+  scan.growing->ranges = 1;
+  return continue_or_respond(r, has_whole_range(result, scan.last_slot));
 }
 
 } // namespace covey

@@ -166,6 +166,31 @@ CAF_TEST(a scan ends where the homes change) {
   CAF_CHECK(!(beyond.is_home(members[0]) && beyond.is_home(members[1])));
 }
 
+CAF_TEST(a page with room reads further ranges at once until one is partial) {
+  constexpr uint32_t partial_from = 8000;
+  submit(scan(0, "pair"));
+  size_t rounds = 0;
+  uint32_t first_partial = core::slot_count;
+  for (; client.answers.empty() && rounds < 100; ++rounds) {
+    std::vector<std::pair<core::member_index, replica_op>> reads;
+    for (auto m : asked_members())
+      while (asked(m) > 0)
+        reads.emplace_back(m, take(m));
+    for (const auto& [m, op] : reads) {
+      auto is_partial = op.slot >= partial_from;
+      if (is_partial)
+        first_partial = std::min<uint32_t>(first_partial, op.slot);
+      reply(m, op, answer_kind::page,
+            is_partial ? page(op.slot, "after", {})
+                       : page(op.as<replica_scan>().last_slot + 1U, "", {}));
+    }
+  }
+  CAF_REQUIRE(answered(errc::none));
+  CAF_CHECK_LESS(rounds, 6U);
+  CAF_CHECK_EQUAL(client.answers[0].next_slot, first_partial);
+  CAF_CHECK_EQUAL(client.answers[0].next_after_key, "after");
+}
+
 CAF_TEST(a scan ends at the slot that the client names) {
   auto op = scan(0);
   op.as<client_scan>().last_slot = 7;
