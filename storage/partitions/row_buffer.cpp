@@ -81,6 +81,8 @@ private:
 template <bool IsBackwards>
 status scan_merged(buffered_range<IsBackwards> buffered, session& table,
                    const row_view::visitor& visit) {
+  if (buffered.front() == nullptr)
+    return buffered.scan_table(table, visit);
   struct merger {
     buffered_range<IsBackwards>& rows;
     const row_view::visitor& visit;

@@ -109,7 +109,7 @@ private:
       int code = file.read(session_, position_, chunk_bytes_, chunk_.bytes);
       if (code == bad_block_error)
         continue;
-      chunk_bytes_ = std::min(4 * chunk_bytes_ + 8192, max_chunk_bytes);
+      chunk_bytes_ = std::min(2 * chunk_bytes_ + 8192, max_chunk_bytes);
       rest_ = chunk_.bytes;
       if (code != 0 || !rest_.empty())
         return code;
@@ -240,27 +240,47 @@ void merged_rows::add(const run_set& set, const core::runs::run_info& run) {
 }
 
 bool merged_rows::next(packed_row& out) {
-  for (auto i = inputs_.begin(); i != inputs_.end() && error_ == 0;) {
-    int code = i->consumed ? i->rows->next(i->row) : 0;
-    if (code == WT_NOTFOUND) {
-      i = inputs_.erase(i);
-      continue;
-    }
-    if (code != 0)
-      (is_damage(status_of_read(code)) ? i->damage : error_) = code;
-    ++i;
+  // Neighbouring rows were usually written together, and are in one input.
+  const auto* advanced = leader_;
+  int code = leader_ != nullptr ? leader_->rows->next(leader_->row) : 0;
+  if (leader_ != nullptr && code == 0
+      && (rival_.empty() || leader_->row.key < rival_)) {
+    out = leader_->row;
+    bytes_read_ += out.size();
+    return true;
   }
-  if (inputs_.empty() || error_ != 0)
-    return false;
-  // Of equal keys this finds the first, which is the newest.
-  out = std::min_element(inputs_.begin(), inputs_.end(),
-                         [this](const input& x, const input& y) {
-                           return is_descending_ ? y.row.key < x.row.key
-                                                 : x.row.key < y.row.key;
-                         })
-          ->row;
+  leader_ = nullptr;
   for (auto& x : inputs_) {
-    x.consumed = x.row.key == out.key;
+    auto own = &x == advanced              ? code
+               : x.consumed && error_ == 0 ? x.rows->next(x.row)
+                                           : 0;
+    x.consumed = false;
+    if (own == WT_NOTFOUND)
+      x.rows.reset();
+    else if (own != 0)
+      (is_damage(status_of_read(own)) ? x.damage : error_) = own;
+  }
+  inputs_.erase(std::remove_if(inputs_.begin(), inputs_.end(),
+                               [](const input& x) {
+                                 return x.rows == nullptr;
+                               }),
+                inputs_.end());
+  return !inputs_.empty() && error_ == 0 && select(out);
+}
+
+bool merged_rows::select(packed_row& out) {
+  // Of equal keys this finds the first, which is the newest.
+  auto* first = &inputs_.front();
+  const input* second = nullptr;
+  for (auto* x = first + 1; x != inputs_.data() + inputs_.size(); ++x)
+    if (precedes(x->row.key, first->row.key))
+      second = std::exchange(first, x);
+    else if (second == nullptr || precedes(x->row.key, second->row.key))
+      second = x;
+  out = first->row;
+  auto is_shared = second != nullptr && second->row.key == out.key;
+  for (auto& x : inputs_) {
+    x.consumed = &x == first || (is_shared && x.row.key == out.key);
     if (!x.consumed)
       continue;
     bytes_read_ += x.row.size();
@@ -269,7 +289,15 @@ bool merged_rows::next(packed_row& out) {
       return false;
     }
   }
-  return is_descending_ ? out.key >= from_ : to_.empty() || out.key < to_;
+  if (is_descending_)
+    return out.key >= from_;
+  if (!to_.empty() && out.key >= to_)
+    return false;
+  leader_ = is_shared ? nullptr : first;
+  rival_ = second != nullptr && (to_.empty() || second->row.key < to_)
+             ? second->row.key
+             : to_;
+  return true;
 }
 
 status scan_table(WT_SESSION* session, const run_table& table,

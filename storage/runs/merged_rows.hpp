@@ -57,6 +57,12 @@ private:
     int damage = 0;
   };
 
+  bool precedes(std::string_view x, std::string_view y) const {
+    return is_descending_ ? y < x : x < y;
+  }
+  /// Finds the next key among all inputs.
+  bool select(packed_row& out);
+
   WT_SESSION* session_;
   std::string from_;
   std::string to_;
@@ -65,6 +71,10 @@ private:
   uint64_t damage_number_ = segment_damage::latest_number();
   std::shared_ptr<const table_view> view_;
   std::vector<input> inputs_;
+  /// Not null: this input alone has the keys before `rival_`, which is a key of
+  /// another input, or `to_`. An empty one means no bound.
+  input* leader_ = nullptr;
+  std::string_view rival_;
   int error_ = 0;
   uint64_t bytes_read_ = 0;
 };

@@ -55,6 +55,8 @@ void row_layer::recycle(change_map::node_type x) {
 void row_layer::scan(std::string_view from, std::string_view to,
                      const row_visitor& visit) {
   auto next = changes_.lower_bound(row_probe{from});
+  if (next == changes_.end() || !(next->first < to))
+    return below_.scan(from, to, visit);
   auto goes_on = true;
   auto visit_change = [&] {
     const auto& [key, x] = *next++;
