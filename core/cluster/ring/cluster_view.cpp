@@ -142,6 +142,8 @@ void cluster_view::build(const cluster_view* before) {
       if (const auto* old = before->find_keyspace(x.id);
           old != nullptr && same_rules(*old, x))
         x.since = old->since;
+    if (!ks.is_cache())
+      hints_[x.id % hints_.size()] = static_cast<uint16_t>(keyspaces_.size());
     (ks.is_cache() ? caches_ : keyspaces_).push_back(std::move(x));
   }
 }

@@ -86,6 +86,9 @@ public:
   /// Null if there is none. Both are valid as long as the view.
   const placed_keyspace* find_keyspace(std::string_view name) const;
   const placed_keyspace* find_keyspace(uint32_t id) const {
+    if (size_t i = hints_[id % hints_.size()];
+        i < keyspaces_.size() && keyspaces_[i].id == id)
+      return &keyspaces_[i];
     for (const auto& x : keyspaces_)
       if (x.id == id)
         return &x;
@@ -125,6 +128,8 @@ private:
   /// In the order of the epoch's.
   std::vector<placed_keyspace> keyspaces_;
   std::vector<placed_keyspace> caches_;
+  /// By the last bits of an ID: where in `keyspaces_` it probably is.
+  std::array<uint16_t, 256> hints_{};
   bool spans_data_centres_ = false;
 };
 
