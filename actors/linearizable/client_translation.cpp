@@ -403,6 +403,9 @@ std::optional<client_answer> translate(client_op& op, const core::keyspace& ks,
     return translate_native(op, ks, node, out);
   if (core::is_transaction_step(encoded->operation.view()))
     out.form = result_form::step;
+  // DynamoDB's calls, which need an ordered keyspace, keep notes at the leader.
+  request.may_go_unlogged
+    = !ks.layout.is_ordered && core::is_command_list(encoded->operation.view());
   request.item.operation = std::move(encoded->operation);
   if (write != nullptr)
     request.item.request = write->request;

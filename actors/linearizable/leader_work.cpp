@@ -21,15 +21,14 @@ void leader_work::run(storage::session& session, task x) {
     x.context.sender = next.member;
     auto outcome = executor_->run(next.sender, next.batch, x.context);
     auto times = executor_->take_times();
-    auto is_applied = executor_->has_read_applied_rows();
-    if (is_applied)
+    auto how = executor_->last_run();
+    if (how == core::batch_run::on_applied_rows)
       expects_misses = rows_.has_needed_file();
     if (rows_.has_missed() || (outcome && outcome->empty()))
       break;
     auto& result = results.emplace_back();
     if (outcome)
-      result
-        = executed_batch{std::move(*outcome), std::move(times), is_applied};
+      result = executed_batch{std::move(*outcome), std::move(times), how};
   }
   // Garbage is collected in a read-only keyspace, too.
   x.context.read_only = false;

@@ -18,11 +18,12 @@ struct received_batch {
 struct executed_batch {
   std::string results;
   core::execution_times times;
-  /// The results need not wait for any entry.
-  bool has_read_applied_rows = false;
+  core::batch_run how = core::batch_run::on_overlay;
 
   /// `x` is the batch.
   void move_to(const received_batch& x, core::batch_response& out) {
+    if (how == core::batch_run::unlogged)
+      out.what = core::batch_response::kind::unlogged;
     out.results = std::move(results);
     if (x.batch.wants_times)
       out.times = std::move(times);

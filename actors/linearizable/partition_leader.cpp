@@ -306,7 +306,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto next = batches.begin();
   for (auto& result : results) {
     if (result) {
-      auto awaits_log = !result->has_read_applied_rows;
+      auto awaits_log = result->how != core::batch_run::on_applied_rows;
       auto round = awaits_log && has_entry
                      ? 0
                      : raft_.as_leader()->request_round(next->batch.witness);

@@ -19,6 +19,8 @@ constexpr unsigned batch_flag_relay = 32;
 /// Also added to the outcome of a response that ends with execution times.
 constexpr unsigned batch_flag_times = 64;
 constexpr unsigned batch_flag_plain_read = 128;
+/// Only in a batch of writes, where release 0.6 ignores it.
+constexpr unsigned batch_flag_unlogged = 128;
 /// Added to the number of workers in a header that ends with a majority age.
 constexpr uint64_t header_flag_age = 128;
 static_assert(max_partition_hosts < header_flag_age);
@@ -74,7 +76,8 @@ void write_batch(byte_writer& out, const batch& x) {
     | (x.may_be_stale ? batch_flag_stale : 0)
     | (x.is_bulk ? batch_flag_bulk : 0) | (has_witness ? batch_flag_witness : 0)
     | (x.relay ? batch_flag_relay : 0) | (x.wants_times ? batch_flag_times : 0)
-    | (x.is_plain_read ? batch_flag_plain_read : 0)));
+    | (x.is_plain_read ? batch_flag_plain_read : 0)
+    | (x.may_go_unlogged ? batch_flag_unlogged : 0)));
   write_relay(out, x.relay);
   if (has_witness) {
     out.u64(x.witness.voter);
@@ -100,6 +103,7 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   x.is_bulk = (flags & batch_flag_bulk) != 0;
   x.wants_times = (flags & batch_flag_times) != 0;
   x.is_plain_read = !x.writes && (flags & batch_flag_plain_read) != 0;
+  x.may_go_unlogged = x.writes && (flags & batch_flag_unlogged) != 0;
   x.relay = read_relay(in, flags);
   if ((flags & batch_flag_witness) != 0)
     x.witness = {in.u64(), in.varint()};

@@ -84,6 +84,9 @@ struct batch {
   /// The leader need not wait for its log. It gives the status `deferred` to an
   /// item that would have to.
   bool is_plain_read = false;
+  /// No other copy of these writes can run, so the leader need not store their
+  /// results if they change no row.
+  bool may_go_unlogged = false;
 };
 
 struct batch_response {
@@ -97,6 +100,9 @@ struct batch_response {
     abandoned = 2,
     /// The response to an empty batch.
     leader_report = 3,
+    /// As `executed`, but this copy has changed no row and left no trace. A
+    /// later copy would run again.
+    unlogged = 4,
   };
 
   partition_id partition;

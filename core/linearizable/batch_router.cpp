@@ -2,7 +2,6 @@
 
 #include "covey/core/base/request_hold.hpp"
 #include "covey/core/base/spare_batches.hpp"
-#include "covey/core/raft/group_state.hpp"
 
 #include <algorithm>
 
@@ -239,11 +238,17 @@ void batch_router::on_response(member_index from, const batch_response& x,
   if (x.lane >= r.lanes.size() || !(r.lanes[x.lane].number == x.number))
     return;
   auto& l = r.lanes[x.lane];
-  if (x.what == kind::executed)
+  // Another copy could still take effect, so an unlogged result would be a lie.
+  auto is_final = x.what == kind::unlogged
+                    ? l.open_copies == 1
+                        || is_planted(options_.planted,
+                                      raft::planted_bug::accept_unlogged_copy)
+                    : x.what == kind::executed;
+  if (is_final)
     finish(r, l, x);
   else if (l.replica)
     abandon_replica(r, l, now_ms);
-  else if (x.what == kind::refused && --l.open_copies == 0)
+  else if (x.what != kind::abandoned && --l.open_copies == 0)
     requeue(r, l, 0);
   else
     l.sent_ms = 0;
@@ -460,8 +465,12 @@ batch_router::take_batches(uint64_t now_ms) {
       x.may_be_stale = l.replica.has_value();
       x.is_bulk = l.kind >= traffic::bulk;
       x.is_plain_read = !l.replica && !l.requests.front().awaits_log;
-      for (const auto& request : l.requests)
+      // If a copy was lost, only a stored result can end the batch.
+      x.may_go_unlogged = x.writes && l.open_copies == 1;
+      for (const auto& request : l.requests) {
+        x.may_go_unlogged = x.may_go_unlogged && request.may_go_unlogged;
         add_to_batch(x.items, request.item);
+      }
       add_to_batch(outgoing_, {*to, std::move(x)});
     }
   }

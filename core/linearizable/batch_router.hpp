@@ -5,6 +5,7 @@
 #include "covey/core/base/flat_set.hpp"
 #include "covey/core/linearizable/batch.hpp"
 #include "covey/core/linearizable/operation.hpp"
+#include "covey/core/raft/group_state.hpp"
 
 #include <array>
 #include <deque>
@@ -36,6 +37,8 @@ struct routed_request {
   /// The request waits for a leader until its deadline, or until the partition
   /// has had none for `request_hold_ms`.
   bool is_held = false;
+  /// For a write whose result need not be stored if it changes nothing.
+  bool may_go_unlogged = false;
 };
 
 struct routed_completion {
@@ -76,6 +79,7 @@ struct router_options {
   /// deadline.
   uint64_t after_busy_ms = 8000;
   uint64_t max_overdue_ms = 45'000;
+  raft::planted_bug planted = raft::planted_bug::none;
 };
 
 /// Operations that wait for the same partition share a batch. A batch is sent

@@ -66,8 +66,9 @@ operation_result executor::run_step(operation x, execution_context& context) {
 
 bool executor::run_item(const batch& x, const batch_item& item,
                         execution_context& context, std::string& results) {
+  auto reads_applied_rows = last_run_ == batch_run::on_applied_rows;
   auto is_remembered
-    = item.request && !reads_applied_rows_
+    = item.request && !reads_applied_rows
       && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
   if (is_remembered)
     if (auto known = retries_.find_request(item.request)) {
@@ -84,7 +85,7 @@ bool executor::run_item(const batch& x, const batch_item& item,
   }
   std::string expanded;
   auto bytes = expand_sources(x.items, item, expanded);
-  if (reads_applied_rows_ && !is_plain_read(bytes)) {
+  if (reads_applied_rows && !is_plain_read(bytes)) {
     write_result(out, {operation_status::deferred, {}, {}});
     return true;
   }
@@ -96,7 +97,7 @@ bool executor::run_item(const batch& x, const batch_item& item,
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
     return true;
   }
-  if (result.status == operation_status::postponed && !reads_applied_rows_)
+  if (result.status == operation_status::postponed && !reads_applied_rows)
     return false;
   // The sender moves a long read out of the lanes of the plain ones.
   if (result.status == operation_status::postponed) {
@@ -164,7 +165,7 @@ std::string executor::run_items(const batch& x, execution_context& context) {
 
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
                                          const host_context& host) {
-  reads_applied_rows_ = false;
+  last_run_ = batch_run::on_overlay;
   auto is_remembered
     = x.writes
       && !is_planted(options_.planted, raft::planted_bug::forget_replies);
@@ -182,14 +183,17 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     context.end_slot += std::exchange(context.frozen_slots, 0);
   if (x.is_plain_read && context.may_read_applied_rows
       && may_read_applied_rows()) {
-    reads_applied_rows_ = true;
+    last_run_ = batch_run::on_applied_rows;
     rows_.plain_reads.set_open(true, rows_.notes());
     auto results = run_items(x, context);
     rows_.plain_reads.set_open(false, rows_.notes());
     return results;
   }
+  auto open_bytes = rows_.open_bytes();
   auto results = run_items(x, context);
-  if (is_remembered && !results.empty())
+  if (x.may_go_unlogged && rows_.open_bytes() == open_bytes)
+    last_run_ = batch_run::unlogged;
+  else if (is_remembered && !results.empty())
     retries_.remember_batch(sender, x,
                             kept_results_.empty() ? results : kept_results_);
   return results;

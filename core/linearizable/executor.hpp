@@ -20,6 +20,15 @@ struct executor_backlog {
   uint64_t next_expiry_ms = 0;
 };
 
+/// How an executor has run a batch.
+enum class batch_run : uint8_t {
+  /// On the pending writes. A batch of writes has stored its results.
+  on_overlay,
+  on_applied_rows,
+  /// As `on_overlay`, for writes that have changed no row and stored nothing.
+  unlogged,
+};
+
 /// Commands run one after the other, and only their effects are replicated, so
 /// they need not be deterministic. One executor lasts for one term.
 class executor {
@@ -31,14 +40,13 @@ public:
 
   /// Returns the encoded results of at least the first item, or nothing if the
   /// sender has moved on or given up long ago. The caller must not reveal them
-  /// before its leadership is confirmed, nor, unless `has_read_applied_rows`,
-  /// before the open entry is committed. They are empty if the context's meter
-  /// has postponed the first operation.
+  /// before its leadership is confirmed, nor, unless it ran on the applied
+  /// rows, before the open entry is committed. They are empty if the context's
+  /// meter has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  const host_context& host);
-  /// Of the last `run`.
-  bool has_read_applied_rows() const {
-    return reads_applied_rows_;
+  batch_run last_run() const {
+    return last_run_;
   }
   /// Whether the next batch of plain reads can, if its context allows it.
   bool may_read_applied_rows() const {
@@ -143,7 +151,7 @@ private:
   /// Of the current item. The next one reuses its memory.
   operation_result result_;
   size_t owed_chores_ = 0;
-  bool reads_applied_rows_ = false;
+  batch_run last_run_ = batch_run::on_overlay;
   /// Not empty: the results of the batch for a retry, without its last reply.
   std::string kept_results_;
 

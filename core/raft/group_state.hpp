@@ -67,6 +67,7 @@ enum class planted_bug : uint8_t {
   keep_view_after_write_out,
   publish_view_with_locks,
   release_view_read_early,
+  accept_unlogged_copy,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
   // The test's follower reads a new partition before it has finished the old

@@ -26,7 +26,8 @@ inline partition_node_options options_for(uint64_t seed,
                                           core::raft::planted_bug bug) {
   partition_node_options result;
   auto& replicas = result.replicas;
-  replicas.raft.planted = replicas.execution.planted = bug;
+  result.router.planted = replicas.raft.planted = replicas.execution.planted
+    = bug;
   replicas.retained_bytes = seed % 2 == 0 ? 4'000 : 1'000'000;
   replicas.snapshot_page_bytes = 500;
   replicas.execution.batch_bytes = seed % 3 == 0 ? 1 : 1'000'000;

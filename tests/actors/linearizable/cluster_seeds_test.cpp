@@ -59,6 +59,13 @@ public:
     return *this;
   }
 
+  /// Adds clients that try the lock without request IDs, as Redis clients do.
+  /// Most of their writes change nothing.
+  scenario& with_pollers() {
+    has_pollers_ = true;
+    return *this;
+  }
+
   /// Returns the first violation, or nothing.
   std::string run() {
     for (int i = 0; i < 4000; ++i) {
@@ -69,6 +76,8 @@ public:
         begin_transaction();
       if (i % 1000 < 750 && cluster_.chance(10))
         use_lock();
+      if (has_pollers_ && i % 1000 < 750 && cluster_.chance(30))
+        poll_lock();
       if (feed_ && i % 1000 < 750 && cluster_.chance(20))
         read_feed();
       if (splits_ && i % 20 == 0)
@@ -202,6 +211,16 @@ private:
                       });
   }
 
+  void poll_lock() {
+    auto owner = std::to_string(cluster_.random());
+    if (auto node = faults_.any(); cluster_.is_up(node))
+      cluster_.submit(node, lock_history::key, lock_history::acquire(owner),
+                      true, {}, [=](const core::routed_completion& x) {
+                        if (x.what == core::routed_completion::kind::done)
+                          lock_.on_acquire(owner, x.result.bytes.str());
+                      });
+  }
+
   void use_lock() {
     auto node = faults_.any();
     if (auto id = std::exchange(late_copy_, {}))
@@ -246,6 +265,7 @@ private:
   lock_history lock_;
   std::optional<test::feed_history> feed_;
   bool splits_ = false;
+  bool has_pollers_ = false;
   bool has_overtaken_ = false;
   std::deque<std::function<void()>> repeated_writes_;
   core::request_id late_copy_;
@@ -313,6 +333,24 @@ CAF_TEST(transactions and the feed stay correct while partitions split) {
   CAF_MESSAGE(successes << " transactions, " << splits << " splits");
   CAF_CHECK_GREATER(successes, 100 * count);
   CAF_CHECK_GREATER_OR_EQUAL(splits, count);
+}
+
+CAF_TEST(a write that has changed nothing never takes effect later) {
+  auto [first, count] = test::chosen_seeds(30);
+  for (auto seed = first; seed < first + count; ++seed)
+    if (auto violation = scenario{seed, planted_bug::none}.with_pollers().run();
+        !violation.empty())
+      CAF_ERROR("seed " << seed << ": " << violation);
+}
+
+COVEY_FULL_RUN_TEST(the seeds find an unlogged result of one of two copies) {
+  std::string violation;
+  uint64_t seed = 1;
+  for (; seed < 1000 && violation.empty(); ++seed)
+    violation
+      = scenario{seed, planted_bug::accept_unlogged_copy}.with_pollers().run();
+  CAF_MESSAGE("seed " << seed - 1 << ": " << violation);
+  CAF_CHECK_NOT_EQUAL(violation.find("was refused"), std::string::npos);
 }
 
 COVEY_FULL_RUN_TEST(the seeds find the planted bugs of splits) {

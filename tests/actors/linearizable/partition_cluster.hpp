@@ -258,6 +258,7 @@ public:
               bool writes, core::request_id id, const callback& done) {
     core::routed_request x{
       0, writes, now_ms + 3000, {id, encode_operation(operation)}, is_patient};
+    x.may_go_unlogged = std::holds_alternative<core::command_list>(operation);
     const auto& ks = newest().keyspaces().front();
     if (ks.layout.may_split)
       nodes[i].gateway->route({{slot}}, x, done);

@@ -247,6 +247,27 @@ CAF_TEST(after a stall only its caller sends a blocking operation) {
   }
 }
 
+CAF_TEST(an unlogged result counts only if no other copy can run) {
+  auto submit_poll = [this] {
+    routed_request x{++tickets, true, now_ms + 60'000, {{}, std::string{"x"}}};
+    x.may_go_unlogged = true;
+    router.submit(partition, std::move(x), now_ms);
+    return take_one();
+  };
+  auto only = submit_poll();
+  CAF_CHECK(only.second.may_go_unlogged);
+  respond(only, kind::unlogged, {operation_status::ok});
+  CAF_CHECK_EQUAL(router.take_completions().size(), 1U);
+  auto first = submit_poll();
+  router.on_leader(partition, neighbour, 2, now_ms);
+  auto second = take_one();
+  CAF_CHECK(!second.second.may_go_unlogged);
+  respond(first, kind::unlogged, {operation_status::ok});
+  CAF_CHECK(router.take_completions().empty());
+  respond(second, kind::executed, {operation_status::ok});
+  CAF_CHECK_EQUAL(router.take_completions().size(), 1U);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace batch_router_test
