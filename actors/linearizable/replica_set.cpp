@@ -54,6 +54,7 @@ core::host_context context_of(const core::placed_keyspace& ks,
   result.clock_doubt_ms = now.clock_doubt_ms;
   result.logs_expiry = !is_planted(options.raft.planted,
                                    core::raft::planted_bug::expire_unlogged);
+  result.features = now.features;
   result.keyspace = ks.id;
   result.audience = options.audience.get();
   result.hash_tags = ks.hash_tags;

@@ -23,6 +23,8 @@ void with_operation_fields(T& x, F f) {
     f(x.member, x.key);
   else if constexpr (std::is_same_v<type, block_request>)
     f(x.keys, x.timeout_ms, x.queue, x.retry);
+  else if constexpr (std::is_same_v<type, served_queue>)
+    f(x.key, x.next_waiters);
   else if constexpr (std::is_same_v<type, operation_events>)
     f(x.messages, x.wakes, x.blocks);
   else if constexpr (std::is_same_v<type, key_condition>)
@@ -107,6 +109,8 @@ void with_last_field(T& x, [[maybe_unused]] F f) {
     f(x.max_wait_ms);
   } else if constexpr (std::is_same_v<type, feed_page>) {
     f(x.figures);
+  } else if constexpr (std::is_same_v<type, operation_events>) {
+    f(x.served);
   }
 }
 
@@ -529,7 +533,8 @@ std::optional<intent> decode_intent(std::string_view bytes) {
 }
 
 std::string encode(const operation_events& x) {
-  return encode_fields(x);
+  return x.served ? encode_fields(x) + encode_fields(*x.served)
+                  : encode_fields(x);
 }
 
 std::optional<operation_events> decode_events(std::string_view bytes) {

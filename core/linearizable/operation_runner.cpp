@@ -47,6 +47,26 @@ void join_lines(database& db, const command_list& x) {
   db.notes().waiters.join(waiter_of(x), std::move(lines));
 }
 
+/// For a blocking command that has succeeded, in place of the wake notices that
+/// its take would cause.
+served_queue call_next_waiters(database& db, uint32_t member,
+                               operation_events& out) {
+  auto& notes = db.notes();
+  const auto& take = notes.takes.front();
+  auto& wakes = db.events().wakes;
+  wakes.erase(std::remove_if(wakes.begin(), wakes.end(),
+                             [&take](const wake_notice& x) {
+                               return x.key == take.key;
+                             }),
+              wakes.end());
+  if (take.remaining > 0)
+    for (auto other : notes.awaited.take(take.key))
+      if (other != member)
+        out.wakes.push_back({other, take.key});
+  notes.awaited.add(take.key, member);
+  return {take.key, notes.waiters.call_next(take.line, member, take.remaining)};
+}
+
 /// Moves the events of a successful operation of `x` to `out`. Returns the size
 /// of its messages.
 size_t take_events(database& db, const command_list& x, operation_events& out) {
@@ -58,8 +78,12 @@ size_t take_events(database& db, const command_list& x, operation_events& out) {
     out.blocks = std::move(events.blocks);
     return 0;
   }
-  if (x.mode == command_mode::blocking)
+  if (x.mode == command_mode::blocking) {
     db.notes().waiters.leave(waiter_of(x));
+    if (!db.notes().takes.empty()
+        && db.context().features.has(feature::served_queues))
+      out.served = call_next_waiters(db, waiter_of(x).member, out);
+  }
   for (const auto& change : events.wakes)
     for (auto member : awaited.take(change.key))
       out.wakes.push_back({member, change.key});
@@ -119,10 +143,12 @@ void operation_runner::limit_result(database& db, size_t bytes) const {
 void operation_runner::defer_if_overtaking(database& db,
                                            const command_list& x) const {
   auto& notes = db.notes();
-  for (auto [line, remaining] : notes.takes)
-    if (!notes.waiters.admits(waiter_of(x), line, remaining, now_ms()))
+  for (const auto& take : notes.takes)
+    if (!notes.waiters.admits(waiter_of(x), take.line, take.remaining,
+                              now_ms()))
       db.fail(operation_status::deferred, {});
-  notes.takes.clear();
+  if (x.mode != command_mode::blocking)
+    notes.takes.clear();
 }
 
 /// `run` appends the encoded result to `out.bytes`, where the text of a failure

@@ -42,30 +42,40 @@ bool wait_queues::block(waiter_id id, std::vector<std::string> keys,
   return x.is_attempting;
 }
 
-wait_queues::attempts wait_queues::remove(waiter_id id) {
+wait_queues::attempts
+wait_queues::remove(waiter_id id, const std::optional<served_queue>& served) {
   unlink(id);
   auto x = std::move(waiters_.extract(id).mapped());
   attempts result;
   if (!x.is_attempting || x.queue.empty())
     return result;
   // It may have left elements behind, and the leader reports each change once.
-  for (const auto& key : x.keys)
+  for (const auto& key : x.keys) {
+    auto count
+      = served && served->key == key
+          ? std::max<uint64_t>(served->next_waiters, x.was_woken ? 1 : 0)
+          : 1;
     if (auto named = queues_.find(key); named != queues_.end())
       if (auto i = named->second.find(x.queue); i != named->second.end())
-        wake_queue(i->first, i->second, result);
+        wake_queue(i->first, i->second, result, count);
+  }
   return result;
 }
 
 void wait_queues::wake_queue(const std::string& name,
-                             const std::set<waiter_id>& queue, attempts& out) {
+                             const std::set<waiter_id>& queue, attempts& out,
+                             uint64_t count) {
   for (auto id : queue) {
-    auto& x = waiters_.at(id);
-    if (std::exchange(x.is_attempting, true))
-      x.was_woken = true;
-    else
-      out.push_back(id);
-    if (!name.empty())
+    if (!name.empty() && count-- == 0)
       return;
+    auto& x = waiters_.at(id);
+    if (!std::exchange(x.is_attempting, true)) {
+      out.push_back(id);
+      continue;
+    }
+    x.was_woken = true;
+    // It wakes the others when it leaves.
+    count = 0;
   }
 }
 

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/linearizable/rows/operation_events.hpp"
+
 #include <cstdint>
 #include <map>
 #include <set>
@@ -12,9 +14,9 @@
 namespace covey::core {
 
 /// A waiter is either attempting its command or blocked. Of the waiters in one
-/// queue of a key only the oldest is woken, and it wakes the next when it
-/// leaves, so one element costs at most two attempts however many wait. A wake
-/// that overtakes the reply of an attempt is not lost.
+/// queue of a key only the oldest is woken. When it leaves, it wakes as many as
+/// the leader can serve, or else the next one. A wake that overtakes the reply
+/// of an attempt is not lost.
 class wait_queues {
 public:
   /// Older waiters have lower IDs.
@@ -27,7 +29,8 @@ public:
   /// An attempt has found nothing. Returns true if another begins at once.
   /// All waiters of the queue with the empty name are woken together.
   bool block(waiter_id id, std::vector<std::string> keys, std::string queue);
-  attempts remove(waiter_id id);
+  /// `served` is from the reply to its last attempt.
+  attempts remove(waiter_id id, const std::optional<served_queue>& served = {});
   attempts wake(const std::string& key);
   attempts wake_all();
 
@@ -45,8 +48,9 @@ private:
 
   void link(waiter_id id);
   void unlink(waiter_id id);
+  /// `count` does not apply to the queue with the empty name.
   void wake_queue(const std::string& name, const std::set<waiter_id>& queue,
-                  attempts& out);
+                  attempts& out, uint64_t count = 1);
 
   std::unordered_map<waiter_id, waiter> waiters_;
   /// By key and then by name. None is empty.

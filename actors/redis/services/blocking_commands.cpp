@@ -72,7 +72,7 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
   if (!replies.items.empty() && !result.is_error())
     x.is_in_line = !blocks.empty() && !blocks.front().queue.empty();
   if (blocks.empty() && !ignores_error)
-    return finish(id, std::move(result));
+    return finish(id, std::move(result), std::move(events.served));
   if (!blocks.empty())
     x.blocked = std::move(blocks.front());
   if (!x.blocked.retry.empty())
@@ -93,7 +93,8 @@ void blocking_commands::set_deadline(waiter_id id, uint64_t deadline_ms) {
   deadlines_.emplace(deadline_ms, id);
 }
 
-void blocking_commands::finish(waiter_id id, core::reply x) {
+void blocking_commands::finish(waiter_id id, core::reply x,
+                               std::optional<core::served_queue> served) {
   auto ended = std::move(waiters_.extract(id).mapped());
   deadlines_.erase({ended.deadline_ms, id});
   by_client_.erase(ended.client);
@@ -101,7 +102,9 @@ void blocking_commands::finish(waiter_id id, core::reply x) {
     keyspace_client{host_, {ended.keyspace, {}}}.call_blocking(
       {ended.keys, {}, false}, static_cast<uint32_t>(id),
       [](client_answer&) {});
-  attempt(queues_.remove(id));
+  if (served)
+    served->key = qualified(ended.keyspace, std::vector{served->key}).front();
+  attempt(queues_.remove(id, served));
   ended.done(std::move(x));
 }
 

@@ -61,7 +61,8 @@ private:
   void attempt(const core::wait_queues::attempts& ids);
   void complete(waiter_id id, client_answer& response);
   void set_deadline(waiter_id id, uint64_t deadline_ms);
-  void finish(waiter_id id, core::reply x);
+  void finish(waiter_id id, core::reply x,
+              std::optional<core::served_queue> served = {});
 
   redis_host& host_;
   core::message_streams& streams_;

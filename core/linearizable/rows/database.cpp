@@ -94,7 +94,7 @@ void note_take(database& db, std::string_view key, std::string_view queue,
     = row_key::head(db.totals().generation, db.context().slot_for(key), key);
   if (notes.waiters.length(line) > 0
       && db.changes().changes().count(row_probe{head}) == 0)
-    notes.takes.push_back({line, remaining});
+    notes.takes.push_back({line, remaining, std::string{key}});
 }
 
 bool require_pending_writes(database& db) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/ring/eviction_policy.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/cluster/ring/feed_settings.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
@@ -153,6 +154,7 @@ struct host_context {
   feed_settings feed;
   eviction_settings eviction;
   operation_limits limits;
+  feature_set features;
   /// The keyspace's ID, and who receives its messages; null if unknown.
   uint32_t keyspace = 0;
   message_audience* audience = nullptr;
@@ -200,6 +202,7 @@ struct execution_context : host_context {
 struct contested_take {
   waiter_order::line_id line = 0;
   uint64_t remaining = 0;
+  std::string key;
 };
 
 /// What a leader keeps in memory between operations. A discarded operation may

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,15 +47,25 @@ struct block_request {
   std::vector<std::string> retry{};
 };
 
+/// A blocking command has taken elements of a key for which other clients wait.
+struct served_queue {
+  std::string key;
+  /// How many further clients of the same member and queue should try now. The
+  /// leader reports the next change of the key to that member.
+  uint64_t next_waiters = 0;
+};
+
 /// Travels with the operation's result, so a retry does not repeat it.
 struct operation_events {
   std::vector<published_message> messages;
   std::vector<wake_notice> wakes;
   /// At most one, and only for `command_mode::blocking`.
   std::vector<block_request> blocks;
+  /// Needs `feature::served_queues`.
+  std::optional<served_queue> served{};
 
   bool empty() const {
-    return messages.empty() && wakes.empty() && blocks.empty();
+    return messages.empty() && wakes.empty() && blocks.empty() && !served;
   }
 };
 

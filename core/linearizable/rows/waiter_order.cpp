@@ -18,6 +18,9 @@ void waiter_order::note_boot(uint32_t member, uint64_t boot) {
 }
 
 void waiter_order::join(waiter who, std::vector<line_id> lines) {
+  for (auto id : lines)
+    if (auto i = lines_.find(id); i != lines_.end())
+      i->second.called = 0;
   if (who.ticket == 0 || waiters_.count(who) != 0
       || places_ + lines.size() > max_places)
     return;
@@ -43,8 +46,10 @@ void waiter_order::leave(waiter who) {
   for (auto id : gone.mapped().lines) {
     auto& from = lines_.at(id);
     auto place = from.places.find({gone.mapped().arrival, who});
-    if (place == from.places.begin())
+    if (place == from.places.begin()) {
       from.stalled_ms = 0;
+      from.called -= from.called > 0 ? 1 : 0;
+    }
     from.places.erase(place);
     if (from.places.empty())
       lines_.erase(id);
@@ -67,7 +72,7 @@ bool waiter_order::admits(waiter who, line_id id, uint64_t remaining,
   auto i = lines_.find(id);
   if (i == lines_.end())
     return true;
-  auto& [places, stalled_ms, contested_ms] = i->second;
+  auto& [places, stalled_ms, contested_ms, called] = i->second;
   auto own = waiters_.find(who);
   auto place = own != waiters_.end() ? places.find({own->second.arrival, who})
                                      : places.end();
@@ -86,6 +91,22 @@ bool waiter_order::admits(waiter who, line_id id, uint64_t remaining,
     return false;
   remove_member(places.begin()->second.member);
   return admits(who, id, remaining, now_ms);
+}
+
+uint64_t waiter_order::call_next(line_id id, uint32_t member,
+                                 uint64_t remaining) {
+  // So many attempts share one batch.
+  constexpr uint64_t max_called = 1000;
+  auto i = lines_.find(id);
+  if (i == lines_.end() || i->second.called > 0 || remaining == 0)
+    return std::min<uint64_t>(remaining, 1);
+  auto& called = i->second.called;
+  for (const auto& [arrival, who] : i->second.places) {
+    if (who.member != member || called == std::min(remaining, max_called))
+      break;
+    ++called;
+  }
+  return std::max<uint64_t>(called, 1);
 }
 
 } // namespace covey::core

@@ -51,6 +51,10 @@ public:
   /// the line must be its first, and any other client must leave one element
   /// for each waiter. `now_ms` is monotonic.
   bool admits(waiter who, line_id id, uint64_t remaining, uint64_t now_ms);
+  /// A waiter of `member` has left `remaining` elements. Returns how many of
+  /// that member's waiters should try next: those at the front of the line, and
+  /// at least one if an element is left.
+  uint64_t call_next(line_id id, uint32_t member, uint64_t remaining);
 
 private:
   struct line {
@@ -60,6 +64,8 @@ private:
     uint64_t stalled_ms = 0;
     /// Likewise for any waiter, since the key was last empty.
     uint64_t contested_ms = 0;
+    /// The first waiters, which `call_next` has already counted.
+    uint64_t called = 0;
   };
   struct entry {
     uint64_t arrival = 0;

@@ -63,6 +63,7 @@ struct executor_fixture {
       return now_us += us_per_look;
     };
     context.era = 7;
+    context.features = {newest_epoch_format};
     context.now_ms = 1'000'000;
     elect();
   }

@@ -68,6 +68,20 @@ CAF_TEST(a poll costs one attempt for all keys of a waiter) {
   CAF_CHECK(!queues.block(1, {"a", "b"}, "list"));
 }
 
+CAF_TEST(a served waiter wakes as many as the leader names) {
+  using served = covey::core::served_queue;
+  for (uint64_t id = 1; id <= 6; ++id)
+    wait(id, {"k"});
+  CAF_CHECK_EQUAL(queues.wake("k"), ids{1});
+  CAF_CHECK_EQUAL(queues.remove(1, served{"k", 2}), (ids{2, 3}));
+  CAF_CHECK_EQUAL(queues.remove(2, served{"k", 0}), ids{});
+  CAF_CHECK_EQUAL(queues.remove(3, served{"k", 0}), ids{});
+  // A push after the pop has overtaken its reply.
+  CAF_CHECK_EQUAL(queues.wake("k"), ids{4});
+  CAF_CHECK_EQUAL(queues.wake("k"), ids{});
+  CAF_CHECK_EQUAL(queues.remove(4, served{"k", 0}), ids{5});
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace wait_queues_test

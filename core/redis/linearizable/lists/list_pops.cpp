@@ -121,7 +121,8 @@ reply move_element(database& db, const command_line& line, side from, side to) {
     return reply::error(wrong_kind);
   row_list list{db, source};
   auto element = list.pop(from);
-  note_take(db, line[1], wait_queue, list.size());
+  note_take(db, line[1], wait_queue,
+            list.size() + (line[1] == line[2] ? 1 : 0));
   if (line[1] == line[2]) {
     list.push(to, element);
   } else {
