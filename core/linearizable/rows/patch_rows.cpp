@@ -2,6 +2,7 @@
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/lists/list_patches.hpp"
+#include "covey/core/linearizable/rows/lists/list_positions.hpp"
 #include "covey/core/linearizable/rows/row_collection.hpp"
 #include "covey/core/linearizable/rows/sorted_sets/sorted_set.hpp"
 #include "covey/core/linearizable/rows/streams/stream_patches.hpp"
@@ -62,6 +63,10 @@ std::optional<element_changes> changed_elements(database& db,
                                                 std::string_view old_value,
                                                 std::string_view value) {
   if (head.size < min_patched_elements || head.is_packed())
+    return std::nullopt;
+  if (head.kind == value_kind::list
+      && (lists::list_positions::has_gaps(old_value)
+          || lists::list_positions::has_gaps(value)))
     return std::nullopt;
   auto prefix = row_key::elements(db.totals().generation, head.collection);
   changed_rows rows;

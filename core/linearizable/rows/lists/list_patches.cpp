@@ -51,6 +51,9 @@ void read_patch(database& db, const key_head& head,
 }
 
 void apply_patch(database& db, key_head& head, const collection_patch& x) {
+  if (list_positions::has_gaps(head.value))
+    return db.fail(operation_status::invalid,
+                   "a command has changed the list that the patch is for");
   byte_reader old{head.value};
   old.u64();
   auto source_first = old.remaining() > 0 ? old.u64() : x.old_first;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/linearizable/rows/database.hpp"
+#include "covey/core/linearizable/rows/lists/list_positions.hpp"
 
 #include <functional>
 #include <vector>
@@ -11,7 +12,7 @@ namespace covey::core::lists {
 
 enum class side : uint8_t { left, right };
 
-/// Elements have consecutive positions, so an index names its row. Indexes
+/// The head maps each index to a position, which names its row. Indexes
 /// count from 0 and must be within the list. After the database has failed,
 /// elements read as empty and all loops stop.
 class row_list {
@@ -36,9 +37,9 @@ public:
   void set(uint64_t index, std::string_view value);
   void push(side to, std::string_view value);
   std::string pop(side from);
-  /// `index` may be the size. Moves the elements on its shorter side.
+  /// `index` may be the size. Moves the elements up to the nearest gap or end.
   void insert(uint64_t index, std::string_view value);
-  /// `indexes` ascend. Moves all elements but the longest run between them.
+  /// `indexes` ascend.
   void erase(const std::vector<uint64_t>& indexes);
   /// Keeps `count` elements from `first` on.
   void trim(uint64_t first, uint64_t count);
@@ -54,7 +55,17 @@ public:
 private:
   std::string row_at(uint64_t index) const;
   std::string_view element_in(std::string_view row);
-  void move(uint64_t from, uint64_t to);
+  /// Up to this many elements are moved to avoid a gap.
+  uint64_t max_moved() const;
+  /// As `list_positions::slide`, with the rows.
+  void slide(list_positions::run x, int64_t distance);
+  /// Moves elements aside, so that a gap precedes `index`.
+  void open_gap(uint64_t index);
+  /// Closes gaps until the head is small again.
+  void limit_gaps();
+  void erase_one(uint64_t index);
+  /// Moves all elements but the longest stretch between the `indexes`.
+  void compact(const std::vector<uint64_t>& indexes);
   void drop(side from, uint64_t count);
   bool is_cheaper_to_copy(uint64_t first, uint64_t count);
   bool ok() {
@@ -63,8 +74,7 @@ private:
 
   database& db_;
   key_head head_;
-  /// The position of index 0. A new list can grow 2^63 times to either side.
-  uint64_t first_ = uint64_t{1} << 63;
+  list_positions positions_;
 };
 
 } // namespace covey::core::lists

@@ -8,6 +8,8 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <random>
+
 namespace lists_test {
 
 using namespace covey::core;
@@ -135,6 +137,8 @@ CAF_TEST(an emptied list leaves no rows) {
 
 CAF_TEST(a command over a limit changes nothing) {
   fill(1000);
+  // Without gaps, the removal moves many rows.
+  context.features = {};
   CAF_CHECK(!fits({"lrem", "l", "1", "500"}, 10'000, 100));
   CAF_CHECK(!fits({"linsert", "l", "after", "500", "x"}, 10'000, 100));
   CAF_CHECK(!fits({"lpop", "l", "500"}, 100, 10'000));
@@ -239,6 +243,55 @@ CAF_TEST(items that do not continue the list are invalid) {
   CAF_CHECK(status_of_adding({{index_0, "b"}}) == operation_status::invalid);
   CAF_CHECK(status_of_adding({{index_2, "b"}}) == operation_status::invalid);
   CAF_CHECK(status_of_adding({{"1", "b"}}) == operation_status::invalid);
+}
+
+CAF_TEST(edits in the middle of a long list write few rows and lose nothing) {
+  constexpr int size = 3000;
+  std::mt19937_64 random{1};
+  fill(size);
+  std::vector<std::string> model;
+  model.reserve(size);
+  for (int i = 0; i < size; ++i)
+    model.push_back(std::to_string(i));
+  size_t bytes = 0;
+  constexpr int edits = 600;
+  for (int i = 0; i < edits; ++i) {
+    auto at = model.begin() + static_cast<ptrdiff_t>(random() % model.size());
+    auto added = std::to_string(size + i);
+    if (auto choice = random() % 8; choice < 3) {
+      call({"linsert", "l", "before", *at, added});
+      model.insert(at, added);
+    } else if (choice < 6) {
+      call({"lrem", "l", choice == 3 ? "-1" : "1", *at});
+      model.erase(at);
+    } else if (choice == 6) {
+      call({"ltrim", "l", "2", "-3"});
+      model = {model.begin() + 2, model.end() - 2};
+    } else {
+      call({"lpush", "l", added});
+      model.insert(model.begin(), added);
+    }
+    bytes += commit().size();
+    CAF_REQUIRE_EQUAL(data_rows(), model.size() + 1);
+    if (i % 20 != 19)
+      continue;
+    std::vector<std::string> found;
+    for (const auto& x : call({"lrange", "l", "0", "-1"}).items)
+      found.push_back(x.text);
+    CAF_REQUIRE(found == model);
+  }
+  // Moving the shorter side takes about 17 KB for each edit.
+  CAF_CHECK_LESS(bytes / edits, 3000U);
+}
+
+CAF_TEST(a list has no gaps until the upgrade is finished) {
+  context.features = {};
+  fill(1000);
+  call({"lrem", "l", "1", "500"});
+  call({"linsert", "l", "before", "300", "x"});
+  commit();
+  database db{stored, {}, served(), notes};
+  CAF_CHECK_EQUAL(db.find("l").value().value.size(), sizeof(uint64_t));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
