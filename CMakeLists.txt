@@ -350,6 +350,10 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
                 LINKS covey_client covey_dynamodb absl::time CLI11::CLI11 CURL::libcurl
                       nlohmann_json::nlohmann_json pugixml::pugixml ZLIB::ZLIB)
   add_executable(covey client/command/main.cpp)
+  if(NOT COVEY_SANITIZE)
+    target_link_options(covey PRIVATE -Wl,--no-as-needed)
+    target_link_libraries(covey PRIVATE ${MIMALLOC})
+  endif()
   target_link_libraries(covey PRIVATE covey_command covey_options)
 endif()
 

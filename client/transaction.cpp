@@ -95,6 +95,21 @@ transaction& transaction::put(std::string key, std::string value,
   return *this;
 }
 
+transaction& transaction::load(std::string key, std::string value,
+                               uint64_t expires_at_ms) {
+  auto& added = describe(message_.add_steps(), wire_step::LOAD, std::move(key));
+  added.set_value(std::move(value));
+  added.set_expires_at_ms(expires_at_ms);
+  return *this;
+}
+
+transaction& transaction::restore(std::string key, std::string value,
+                                  uint64_t expires_at_ms) {
+  load(std::move(key), std::move(value), expires_at_ms);
+  message_.mutable_steps()->rbegin()->set_kind(wire_step::RESTORE);
+  return *this;
+}
+
 transaction& transaction::remove(std::string key) {
   describe(message_.add_steps(), wire_step::REMOVE, std::move(key));
   return *this;

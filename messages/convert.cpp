@@ -163,7 +163,8 @@ core::transaction read_transaction(wire::Transaction& in) {
     out.steps.push_back(
       {static_cast<core::key_step::kind>(std::clamp<int>(x.kind(), 0, 0xff)),
        std::move(*x.mutable_key()), std::move(*x.mutable_value()),
-       std::min(x.ttl_ms(), max_ttl_ms), 0, x.amount()});
+       std::min(x.ttl_ms(), max_ttl_ms),
+       std::min<uint64_t>(x.expires_at_ms(), INT64_MAX), x.amount()});
   return out;
 }
 

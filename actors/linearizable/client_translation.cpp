@@ -212,6 +212,9 @@ bool has_key_that(const core::transaction& x, Test test) {
 /// The same rule as for Redis commands: only one slot is guaranteed to stay in
 /// one partition, whatever their number.
 bool crosses_slots(const client_op& op, const core::keyspace& ks) {
+  // The leader refuses a load with the keys of another partition.
+  if (op.as<client_transact>().body.is_bulk_load())
+    return false;
   auto slot = core::slot_in(ks, op.key);
   return has_key_that(op.as<client_transact>().body, [&](std::string_view key) {
     return ks.layout.is_ordered

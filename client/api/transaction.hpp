@@ -56,6 +56,14 @@ public:
   /// An absent key counts as 0. If the value is not an integer or the sum
   /// overflows, the whole transaction fails with `bad_message`.
   transaction& increment(std::string key, int64_t by);
+  /// A put that expires at this time in milliseconds since 1970, or with 0 by
+  /// the keyspace's default. A transaction with only loads and restores is a
+  /// *bulk load*: its keys must be in one partition instead of one slot, and
+  /// its result has no steps.
+  transaction& load(std::string key, std::string value, uint64_t expires_at_ms);
+  /// As `load`, but an existing key stays as it is, and 0 means never.
+  transaction& restore(std::string key, std::string value,
+                       uint64_t expires_at_ms);
 
   /// Its keyspace is not set.
   const wire::Transaction& message() const {

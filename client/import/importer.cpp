@@ -72,6 +72,9 @@ std::string refusal_line(const std::string& key, const result& answer) {
 }
 
 bool importer::wait_until_below(size_t count) {
+  // A full window has requests in flight, besides the keys that wait for one.
+  if (count < limit_ || bulk_.is_due())
+    bulk_.flush();
   std::unique_lock<std::mutex> guard{mutex_};
   if (size_ >= count) {
     auto until = clock::now() + max_window_wait;
@@ -113,7 +116,33 @@ void importer::put_now(record_fields what, uint64_t line) {
       return;
     }
   }
-  begin(std::move(r));
+  if (!begin_in_bulk(r))
+    begin(std::move(r));
+}
+
+bool importer::begin_in_bulk(const record_ptr& r) {
+  const auto& what = r->what;
+  bulk_writer::entry x{what.key, what.value, what.expires_at_ms};
+  std::optional<core::record> stored;
+  if (mode_ == import_mode::insert && options_.standby == 0) {
+    stored = core::decode_record(what.value);
+    if (!stored || core::has_entries(*stored) || stored->siblings.size() != 1
+        || stored->siblings.front().tombstone)
+      return false;
+    const auto& only = stored->siblings.front();
+    x = {what.key, only.value, only.expires_at_ms, true};
+  } else if (mode_ != import_mode::plain && mode_ != import_mode::overwrite) {
+    return false;
+  }
+  if (what.sibling || has_expired(x.expires_at_ms))
+    return false;
+  return bulk_.add(x, [this, r](const result* outcome) {
+    if (outcome == nullptr || (!outcome->ok() && restores()))
+      return begin(r);
+    // No retry follows: under another request ID, it could be applied twice.
+    r->retries = retry_schedule{retry_schedule::duration{0}};
+    answered(r, result{*outcome});
+  });
 }
 
 void importer::begin(record_ptr r) {

@@ -7,9 +7,11 @@
 #include "covey/client/common/retries.hpp"
 #include "covey/client/common/wall_clock.hpp"
 #include "covey/client/import/ack_log.hpp"
+#include "covey/client/import/bulk_writer.hpp"
+#include "covey/core/values/value_limits.hpp"
 
 #include <condition_variable>
-#include <deque>
+#include <list>
 #include <map>
 #include <mutex>
 #include <string>
@@ -86,7 +88,8 @@ public:
   /// `in_flight` is the size of the window, which includes pending retries.
   importer(client& kv, request_options options, import_mode mode,
            size_t in_flight)
-    : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight) {}
+    : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight),
+      bulk_(kv, options_, in_flight / 2) {}
 
   /// Waits briefly unless fewer than `count` records are in the window, and
   /// returns whether that is so. Sends the retries that are due.
@@ -146,6 +149,8 @@ private:
   /// The options for a request that ends at the deadline of `r`.
   request_options options_for(const record& r) const;
   void begin(record_ptr r);
+  /// Returns false if `r` needs a request of its own.
+  bool begin_in_bulk(const record_ptr& r);
   void send(record_ptr r);
   bool restores() const {
     return mode_ == import_mode::restore || mode_ == import_mode::insert
@@ -175,6 +180,7 @@ private:
   request_options options_;
   import_mode mode_;
   size_t limit_;
+  bulk_writer bulk_;
   ack_log* log_ = nullptr;
 
   std::mutex mutex_;
@@ -183,7 +189,7 @@ private:
   size_t size_ = 0;
   std::multimap<clock::time_point, record_ptr> retries_;
   /// The keys with a write in progress, and the records that wait for it.
-  std::unordered_map<std::string, std::deque<record_ptr>> keys_;
+  std::unordered_map<std::string, std::list<record_ptr>> keys_;
   /// Keys of which a record failed. What comes after it is not logged, so that
   /// a resumed import begins again there.
   std::unordered_set<std::string> failed_;

@@ -68,7 +68,11 @@ step_result run_step(database& db, key_step& x) {
     case key_step::kind::get:
       return read_key(db, x.key);
     case key_step::kind::put:
+    case key_step::kind::load:
       return put_key(db, x);
+    case key_step::kind::restore:
+      restore_key(db, {x.key, std::move(x.value), x.expires_at_ms, false, {}});
+      return {};
     case key_step::kind::remove:
       if (auto head = db.find(x.key))
         db.remove(x.key, *head);
@@ -131,6 +135,11 @@ transaction_result run_transaction(database& db, transaction x) {
                                [&](const key_condition& condition) {
                                  return condition_holds(db, condition);
                                });
+  if (x.is_bulk_load()) {
+    for (auto& step : x.steps)
+      run_step(db, step);
+    return result;
+  }
   for (auto& step : x.steps) {
     result.steps.push_back(result.applied || step.what == key_step::kind::get
                              ? run_step(db, step)

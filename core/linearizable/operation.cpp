@@ -330,6 +330,14 @@ bool transaction::writes() const {
   });
 }
 
+bool transaction::is_bulk_load() const {
+  return conditions.empty() && !steps.empty()
+         && std::all_of(steps.begin(), steps.end(), [](const key_step& x) {
+              return x.what == key_step::kind::load
+                     || x.what == key_step::kind::restore;
+            });
+}
+
 [[gnu::flatten]] bool pipeline_view::decode(std::string_view encoded) {
   words_.clear();
   lines_.clear();

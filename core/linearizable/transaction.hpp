@@ -27,7 +27,16 @@ struct key_condition {
 
 struct key_step {
   /// DO NOT REORDER: the numbers travel.
-  enum class kind : uint8_t { get = 1, put = 2, remove = 3, increment = 4 };
+  enum class kind : uint8_t {
+    get = 1,
+    put = 2,
+    remove = 3,
+    increment = 4,
+    /// A put that is part of a bulk load.
+    load = 5,
+    /// As `load`, but only if the key is absent, and without a default TTL.
+    restore = 6,
+  };
 
   kind what = kind::get;
   std::string key;
@@ -48,6 +57,9 @@ struct transaction {
   std::vector<key_step> steps;
 
   bool writes() const;
+  /// Whether it has only steps of a bulk load. Its keys may then be in any
+  /// slots of one partition, and its result has no steps.
+  bool is_bulk_load() const;
 };
 
 /// A key after one step.

@@ -351,6 +351,42 @@ CAF_TEST(a duplicate batch gets the stored result even if nothing changed) {
   CAF_CHECK(!leader->run({1, 1}, first, context));
 }
 
+CAF_TEST(only a batch without changes and request IDs goes unlogged) {
+  auto is_logged = [this](line command, request_id id = {}) {
+    auto x = batch_of(
+      command_list{command_mode::pipeline, {}, {std::move(command)}}, id);
+    x.may_go_unlogged = true;
+    run_batch(x);
+    auto has_effects = !commit().empty();
+    CAF_CHECK_EQUAL(has_effects, leader->last_run() != batch_run::unlogged);
+    return has_effects;
+  };
+  CAF_CHECK(!is_logged({"rpop", "k"}));
+  CAF_CHECK(is_logged({"rpop", "k"}, {1, 1}));
+  CAF_CHECK(is_logged({"set", "k", "v", "nx", "px", "10"}));
+  CAF_CHECK(!is_logged({"set", "k", "w", "nx"}));
+  context.now_ms += 10;
+  CAF_CHECK(is_logged({"del", "k"}));
+}
+
+CAF_TEST(a bulk load replaces keys and a restore keeps them) {
+  call({"set", "loaded", "old"});
+  call({"set", "restored", "old"});
+  context.default_ttl_ms = 5000;
+  auto result
+    = transact({{},
+                {{step::load, "loaded", "new"},
+                 {step::restore, "restored", "new"},
+                 {step::restore, "lasting", "new"},
+                 {step::load, "dated", "new", 0, context.now_ms + 70}}});
+  CAF_CHECK(result.applied && result.steps.empty());
+  CAF_CHECK_EQUAL(call({"get", "loaded"}).text, "new");
+  CAF_CHECK_EQUAL(call({"get", "restored"}).text, "old");
+  CAF_CHECK_EQUAL(call({"pttl", "loaded"}).number, 5000);
+  CAF_CHECK_EQUAL(call({"pttl", "lasting"}).number, -1);
+  CAF_CHECK_EQUAL(call({"pttl", "dated"}).number, 70);
+}
+
 CAF_TEST(two starts with one boot generation each get their own results) {
   auto increment = [this](uint64_t boot_generation, uint64_t random) {
     auto x = batch_of(command_list{command_mode::atomic, {}, {{"incr", "n"}}});
