@@ -107,6 +107,10 @@ private:
   uint64_t waiter_ = 0;
 };
 
+/// The least that a key without its value counts toward the size of a page, so
+/// that a reader can ask for a number of keys.
+inline constexpr size_t bytes_of_listed_key = 128;
+
 /// Reads a page of keys in the order of slot and key.
 struct page_request {
   uint32_t slot = 0;

@@ -86,6 +86,8 @@ private:
       db_.fail_damaged();
     else if (key.substr(0, request_.prefix.size()) == request_.prefix)
       add(key, std::move(*head));
+    else if (request_.types_only)
+      bytes_ += bytes_of_listed_key;
     return true;
   }
 
@@ -94,7 +96,8 @@ private:
       head.value.clear();
     else
       (head.has_pieces() ? bytes_ : rows_) += head.size;
-    bytes_ += key.size() + head.value.size();
+    bytes_ += std::max(key.size() + head.value.size(),
+                       request_.types_only ? bytes_of_listed_key : 0);
     heads.emplace_back(key, std::move(head));
   }
 

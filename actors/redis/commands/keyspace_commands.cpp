@@ -8,6 +8,8 @@
 #include "covey/actors/redis/commands/handler.hpp"
 #include "covey/actors/redis/services/slot_map.hpp"
 #include "covey/core/cache/item_log.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/linearizable/operation.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -22,10 +24,12 @@ namespace {
 
 using core::reply;
 
-constexpr uint32_t page_bytes = 64 << 10;
-/// A typical key and its record without the value.
-constexpr uint32_t bytes_per_key = 128;
+constexpr uint32_t page_bytes = 256 << 10;
+/// Also typical of a key and its record in a leaderless keyspace.
+constexpr uint32_t bytes_per_key = core::bytes_of_listed_key;
 constexpr size_t scanned_pages = 16;
+/// A call costs far more than a key, so a small COUNT need not mean many calls.
+constexpr size_t min_examined_keys = 1000;
 /// Of one answer: more are to be asked for by SCAN.
 constexpr size_t most_keys = 1'000'000;
 
@@ -78,6 +82,8 @@ struct walk {
   uint32_t last_slot = core::slot_count;
   /// Also after so many answers: few keys may match.
   size_t pages = SIZE_MAX;
+  /// And once the leaders have filled pages for so many keys, matching or not.
+  size_t examined_keys = SIZE_MAX;
   std::shared_ptr<bool> is_wanted;
   bool counts_only = false;
   std::vector<reply> keys;
@@ -136,7 +142,7 @@ void end_page(const std::shared_ptr<walk>& x, const core::bounded_glob& glob,
   x->cursor = next.value_or(0);
   x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
   // Within a slot there is no number that says where to go on.
-  auto enough = x->count >= x->wanted || x->pages == 0;
+  auto enough = x->count >= x->wanted || x->pages == 0 || x->examined_keys == 0;
   if (!next || (enough && (x->after_key.empty() || !x->needs_cursor))
       || x->keys.size() > most_keys)
     x->done(*x, nullptr);
@@ -175,6 +181,11 @@ void go_on(const std::shared_ptr<walk>& x) {
       x->fail(error_of(a.failure()));
       return;
     }
+    if (const auto* ks = x->keyspace.keyspace();
+        ks != nullptr && ks->is_linearizable() && !x->is_ordered
+        && a.next_slot < core::range_around(*ks, x->page.slot).end)
+      x->examined_keys -= std::min<size_t>(x->examined_keys,
+                                           x->page.max_bytes / bytes_per_key);
     core::bounded_glob glob;
     uint64_t next_slot = a.next_slot;
     x->after_key = a.next_after_key;
@@ -209,6 +220,7 @@ void scan(redis_call& call) {
   x->kind = std::move(options.type);
   x->wanted = options.count;
   x->pages = scanned_pages;
+  x->examined_keys = std::max(options.count, min_examined_keys);
   // The pages double in size if the first has too few keys.
   x->page.max_bytes = static_cast<uint32_t>(
     std::min<size_t>(x->wanted, page_bytes / bytes_per_key) * bytes_per_key);
