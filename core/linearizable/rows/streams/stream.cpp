@@ -116,9 +116,13 @@ std::optional<std::string_view> stream::find(entry_id id) {
 }
 
 reply stream::entry_reply(entry_id id, reply_sink* sink) {
+  return reply_of_row(id, find(id), sink);
+}
+
+reply stream::reply_of_row(entry_id id, std::optional<std::string_view> row,
+                           reply_sink* sink) {
   reply_items result{sink, reply::kind::array, 2};
   result.add(to_reply(id));
-  auto row = find(id);
   if (!row) {
     result.add(reply::null_array());
     return result.finish();
@@ -145,8 +149,19 @@ reply stream::entry_reply(entry_id id, reply_sink* sink) {
 reply stream::entries_reply(const std::vector<entry_id>& ids,
                             reply_sink* sink) {
   reply_items result{sink, reply::kind::array, ids.size()};
-  for (auto id : ids)
-    result.add(entry_reply(id, sink));
+  // A scan is cheaper per row, but costs more to start.
+  constexpr size_t min_scanned = 16;
+  auto next = ids.begin();
+  auto add_row = [&](std::string_view key, std::string_view row) {
+    if (id_of_key(key.substr(entry_prefix_.size())) != *next)
+      return false;
+    result.add(reply_of_row(*next, row, sink));
+    return ++next != ids.end();
+  };
+  if (ids.size() >= min_scanned && ids.front() < ids.back())
+    db_.scan_rows(row_of(ids.front()), row_of(ids.back()) + '\0', add_row);
+  for (; next != ids.end(); ++next)
+    result.add(entry_reply(*next, sink));
   return result.finish();
 }
 

@@ -46,6 +46,7 @@ public:
   std::optional<std::string_view> find(entry_id id);
   /// The ID and the fields, which are a null array if there is no such entry.
   reply entry_reply(entry_id id, reply_sink* sink = nullptr);
+  /// `ids` are from `ids_in`.
   reply entries_reply(const std::vector<entry_id>& ids,
                       reply_sink* sink = nullptr);
 
@@ -85,6 +86,8 @@ public:
 private:
   void open_entries(uint64_t number);
   std::string row_of(entry_id id) const;
+  reply reply_of_row(entry_id id, std::optional<std::string_view> row,
+                     reply_sink* sink);
   /// Keeps the entries from rank `first` on by copying them to a new prefix.
   void move_entries(uint64_t first);
 
