@@ -3,6 +3,7 @@
 #include "covey/core/base/text.hpp"
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/patch_rows.hpp"
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 
 #include <algorithm>
 
@@ -17,7 +18,7 @@ step_result state_of_head(database& db, key_head head) {
 }
 
 step_result read_key(database& db, const std::string& key) {
-  auto head = db.find(key);
+  auto head = find_with_value(db, key);
   return head ? state_of_head(db, std::move(*head)) : step_result{};
 }
 
@@ -46,7 +47,7 @@ void increment_key(database& db, const key_step& x) {
   auto fail = [&db](const std::string& why) {
     db.fail(operation_status::invalid, "an increment failed: " + why);
   };
-  auto old = db.find(x.key);
+  auto old = find_with_value(db, x.key);
   if (old && old->kind != value_kind::string)
     return fail("Operation against a key holding the wrong kind of value");
   auto number = old ? to_integer(old->value) : 0;

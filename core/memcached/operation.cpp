@@ -52,12 +52,22 @@ std::optional<uint64_t> counter_of(std::string_view text) {
   return to_number<uint64_t>(text);
 }
 
+/// The flags and marks of an item precede its value.
+bool needs_value(const operation& x) {
+  if (x.what == op_kind::touch)
+    return x.returns_value || x.may_win;
+  if (x.what == op_kind::remove)
+    return x.invalidates;
+  return x.what != op_kind::set && x.what != op_kind::add
+         && x.what != op_kind::replace && x.what != op_kind::discard;
+}
+
 /// Runs one operation.
 class item_editor {
 public:
   item_editor(const operation& x, item_access& key, std::string& buffer)
     : op_(x), key_(key), context_(key.context()), buffer_(buffer),
-      old_(key.find()),
+      old_(needs_value(x) ? key.find() : key.find_start()),
       content_(old_ ? open_envelope(old_->value) : content{}) {}
 
   outcome run() {

@@ -2,9 +2,10 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
-#include "covey/core/redis/linearizable/string_part_commands.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 
 namespace covey::core {
 
@@ -35,7 +36,7 @@ void set_bit(std::string& bytes, size_t bit, bool to) {
 
 reply getbit(const command_call& x) {
   auto bit = offset_of(x.arguments[2]);
-  return bit ? reply::integer(x.state.value && bit_at(*x.state.value, *bit))
+  return bit ? reply::integer(bit_at(x.state.read(*bit / 8, 1), *bit % 8))
              : reply::error(bad_bit);
 }
 
@@ -48,11 +49,11 @@ reply setbit(const command_call& x) {
     return reply::error("ERR bit is not an integer or out of range");
   if (*bit / 8 >= x.context.max_value_bytes)
     return reply::error(bad_bit);
-  auto next = x.state.value.value_or(std::string{});
-  auto before = bit_at(next, *bit);
-  next.resize(std::max(next.size(), *bit / 8 + 1));
-  set_bit(next, *bit, to == "1");
-  x.state.keep(std::move(next));
+  auto byte = x.state.read(*bit / 8, 1);
+  byte.resize(1);
+  auto before = bit_at(byte, *bit % 8);
+  set_bit(byte, *bit % 8, to == "1");
+  x.state.write(*bit / 8, byte);
   return reply::integer(before ? 1 : 0);
 }
 
@@ -100,18 +101,75 @@ private:
   }
 };
 
-/// The first bit from `i` to `last` that is `wanted`; `last` + 1 if none is.
-int64_t find_bit(std::string_view bytes, int64_t i, int64_t last, bool wanted) {
-  auto others = static_cast<char>(wanted ? 0 : -1);
-  while (i <= last)
-    if (i % 8 == 0 && i + 7 <= last
-        && bytes[static_cast<size_t>(i / 8)] == others)
-      i += 8;
-    else if (bit_at(bytes, static_cast<size_t>(i)) == wanted)
-      return i;
-    else
-      ++i;
-  return last + 1;
+/// Calls `f(offset, bytes)` for parts of the string that together hold the bits
+/// from `first` to `last`, until it returns false. Bits outside that range have
+/// the value `outside`.
+template <class F>
+void for_each_part(const value_state& state, int64_t first, int64_t last,
+                   bool outside, F f) {
+  // The first part is small, because a search usually ends there.
+  constexpr size_t min_part_bytes = 4 << 10;
+  constexpr size_t max_part_bytes = 64 << 10;
+  auto begin = static_cast<size_t>(first / 8);
+  auto end = first <= last ? static_cast<size_t>(last / 8) + 1 : begin;
+  for (auto offset = begin; offset < end;) {
+    auto most = offset == begin ? min_part_bytes : max_part_bytes;
+    auto bytes = state.read(offset, std::min(most, end - offset));
+    if (bytes.empty())
+      return;
+    for (int64_t bit = 0; offset == begin && bit < first % 8; ++bit)
+      set_bit(bytes, static_cast<size_t>(bit), outside);
+    for (auto bit = last % 8 + 1; offset + bytes.size() == end && bit < 8;
+         ++bit)
+      set_bit(bytes, (bytes.size() - 1) * 8 + static_cast<size_t>(bit),
+              outside);
+    auto size = bytes.size();
+    if (!f(offset, bytes))
+      return;
+    offset += size;
+  }
+}
+
+/// Without an instruction for this on every processor, the fastest way is to
+/// sum up the counts within the bytes of vectors. It pads `bytes` with zeros.
+uint64_t count_ones(std::string& bytes) {
+  constexpr uint64_t ones = 0x0101010101010101;
+  // No byte of the sum overflows.
+  std::array<uint64_t, 30> words{};
+  bytes.resize((bytes.size() + sizeof(words) - 1) / sizeof(words)
+               * sizeof(words));
+  uint64_t result = 0;
+  for (size_t offset = 0; offset < bytes.size(); offset += sizeof(words)) {
+    std::memcpy(words.data(), &bytes[offset], sizeof(words));
+    uint64_t sums = 0;
+    for (auto x : words) {
+      x -= x >> 1 & 0x55 * ones;
+      x = (x & 0x33 * ones) + (x >> 2 & 0x33 * ones);
+      sums += (x + (x >> 4)) & 0x0f * ones;
+    }
+    constexpr uint64_t pairs = 0x0001000100010001;
+    result
+      += ((sums & 0xff * pairs) + (sums >> 8 & 0xff * pairs)) * pairs >> 48;
+  }
+  return result;
+}
+
+/// The first bit from `first` to `last` that is `wanted`; `last` + 1 if none
+/// is.
+int64_t find_bit(const value_state& state, int64_t first, int64_t last,
+                 bool wanted) {
+  auto result = last + 1;
+  for_each_part(state, first, last, !wanted, [&](size_t offset, auto& bytes) {
+    auto byte = bytes.find_first_not_of(wanted ? '\0' : '\xff');
+    if (byte == std::string::npos)
+      return true;
+    auto bit = byte * 8;
+    while (bit_at(bytes, bit) != wanted)
+      ++bit;
+    result = static_cast<int64_t>(offset * 8 + bit);
+    return false;
+  });
+  return result;
 }
 
 /// BITCOUNT key [first last [BYTE | BIT]]
@@ -131,18 +189,13 @@ reply bitcount(const command_call& x) {
     wrong = range.read_unit(xs, 4);
   if (wrong != nullptr)
     return reply::error(wrong);
-  const auto& value = *x.state.value;
-  auto [i, last] = range.within(value.size());
-  int64_t result = 0;
-  while (i <= last)
-    if (i % 8 == 0 && i + 7 <= last) {
-      result += __builtin_popcount(
-        static_cast<unsigned char>(value[static_cast<size_t>(i / 8)]));
-      i += 8;
-    } else {
-      result += bit_at(value, static_cast<size_t>(i++)) ? 1 : 0;
-    }
-  return reply::integer(result);
+  auto [first, last] = range.within(x.state.size());
+  uint64_t result = 0;
+  for_each_part(x.state, first, last, false, [&result](size_t, auto& bytes) {
+    result += count_ones(bytes);
+    return true;
+  });
+  return reply::integer(static_cast<int64_t>(result));
 }
 
 /// BITPOS key bit [first [last [BYTE | BIT]]]
@@ -164,10 +217,10 @@ reply bitpos(const command_call& x) {
     wrong = range.read_last(xs, 4);
   if (wrong != nullptr)
     return reply::error(wrong);
-  auto [first, last] = range.within(x.state.value->size());
+  auto [first, last] = range.within(x.state.size());
   if (first > last)
     return reply::integer(-1);
-  auto found = find_bit(*x.state.value, first, last, *bit == 1);
+  auto found = find_bit(x.state, first, last, *bit == 1);
   // Zeros follow the value, unless its end was asked for.
   auto is_there = found <= last || (*bit == 0 && xs.size() < 5);
   return reply::integer(is_there ? found : -1);
@@ -217,9 +270,14 @@ struct field_step {
   int64_t operand = 0;
   overflow beyond = overflow::wrap;
 
-  /// Reads or writes `bytes`, which have all of its bits unless it only reads.
-  reply run(std::string& bytes) const {
-    auto before = number.read(bytes, at);
+  /// One past the last byte that it uses.
+  size_t end() const {
+    return (at + number.bits + 7) / 8;
+  }
+  reply run(value_state& state) const {
+    auto bytes = state.read(at / 8, end() - at / 8);
+    bytes.resize(end() - at / 8);
+    auto before = number.read(bytes, at % 8);
     if (what == verb::get)
       return reply::integer(before);
     // What is less than zero is beyond all numbers without a sign.
@@ -228,14 +286,18 @@ struct field_step {
                   ? bit_number::wide{operand}
                   : bit_number::wide{static_cast<uint64_t>(operand)};
     if (next < number.least() || next > number.most()) {
-      if (beyond == overflow::fail)
+      // As in Redis, the string grows all the same.
+      if (beyond == overflow::fail) {
+        state.write(at / 8, bytes);
         return {};
+      }
       next = beyond == overflow::wrap ? number.wrapped(next)
              : next < number.least()  ? number.least()
                                       : number.most();
     }
     auto after = static_cast<int64_t>(next);
-    number.write(bytes, at, after);
+    number.write(bytes, at % 8, after);
+    state.write(at / 8, bytes);
     return reply::integer(what == verb::set ? before : after);
   }
 };
@@ -308,24 +370,16 @@ reply bitfield(const command_call& x) {
   auto steps = field_steps(x.arguments, wrong);
   if (wrong != nullptr)
     return reply::error(wrong);
-  auto value = x.state.value.value_or(std::string{});
-  auto size = value.size();
-  auto writes = false;
-  for (const auto& step : steps) {
-    if (step.what == field_step::verb::get)
-      continue;
-    writes = true;
-    size = std::max(size, (step.at + step.number.bits + 7) / 8);
-  }
-  if (size > std::max(value.size(), x.context.max_value_bytes))
-    return reply::error(bad_bit);
-  value.resize(size);
+  auto limit = std::max(x.state.size(), x.context.max_value_bytes);
+  for (const auto& step : steps)
+    if (step.what != field_step::verb::get && step.end() > limit)
+      return reply::error(bad_bit);
+  auto is_new = !x.state.value;
   std::vector<reply> result;
   result.reserve(steps.size());
   for (const auto& step : steps)
-    result.push_back(step.run(value));
-  if (writes)
-    x.state.keep(std::move(value));
+    result.push_back(step.run(x.state));
+  x.state.keeps_expiry = x.state.keeps_expiry && !is_new;
   return reply::array(std::move(result));
 }
 
@@ -344,17 +398,14 @@ reply bitfield_ro(const command_call& x) {
 
 void add_bit_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.insert(
-    out.end(),
-    {command_spec{"getbit", 3, flag::read, getbit}.with_part(
-       on_rows::get_bit_of_part),
-     command_spec{"setbit", 4, flag::write, setbit}.with_part(
-       on_rows::set_bit_of_part),
-     {"bitcount", -2, flag::read, bitcount},
-     {"bitpos", -3, flag::read, bitpos},
-     command_spec{"bitfield", -2, flag::write | flag::edits_pieces, bitfield}
-       .notifies("$setbit"),
-     {"bitfield_ro", -2, flag::read, bitfield_ro}});
+  out.insert(out.end(), {{"getbit", 3, flag::uses_parts, getbit},
+                         {"setbit", 4, flag::write | flag::uses_parts, setbit},
+                         {"bitcount", -2, flag::uses_parts, bitcount},
+                         {"bitpos", -3, flag::uses_parts, bitpos},
+                         command_spec{"bitfield", -2,
+                                      flag::write | flag::uses_parts, bitfield}
+                           .notifies("$setbit"),
+                         {"bitfield_ro", -2, flag::uses_parts, bitfield_ro}});
 }
 
 } // namespace covey::core

@@ -1,12 +1,12 @@
 #include "covey/core/redis/collection_command.hpp"
 
+#include "covey/core/base/hash.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/values/reply_sink.hpp"
 
 #include <algorithm>
 #include <forward_list>
-#include <random>
 #include <set>
 
 namespace covey::core {
@@ -73,12 +73,11 @@ private:
 
 collection_items draw(const collection_items& items, size_t count,
                       uint64_t random) {
-  std::mt19937_64 generator{random};
   std::set<size_t> places;
   // Floyd's algorithm needs only as many draws as there are results.
   auto size = items.size();
   for (auto last = size - std::min(count, size); last < size; ++last)
-    if (!places.insert(generator() % (last + 1)).second)
+    if (!places.insert(hash64({}, random + last) % (last + 1)).second)
       places.insert(last);
   collection_items result;
   for (auto place : places)
@@ -102,7 +101,7 @@ reply on_collection(const command_call& x, value_kind kind,
 
 reply list_items(const command_call& x, collection_access& items,
                  reply::kind what, bool wants_names) {
-  auto all = items.all();
+  auto all = wants_names ? items.all_names() : items.all();
   reply_items result{x.sink, what, all.size()};
   for (const auto& [name, value] : all)
     result.add_bulk(wants_names ? name : value);
@@ -142,9 +141,9 @@ reply random_items(const command_call& x, collection_access& from,
     for (size_t place = 0; place < items.size(); ++place)
       add(place);
   } else {
-    std::mt19937_64 random{x.context.random};
     for (; *n < 0 && !items.empty() && bytes <= most_bytes; ++*n)
-      add(random() % items.size());
+      add(hash64({}, x.context.random + static_cast<uint64_t>(*n))
+          % items.size());
   }
   if (*n < 0 && !items.empty())
     return reply::error("ERR the reply is too large: use a smaller count");

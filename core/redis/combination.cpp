@@ -3,9 +3,35 @@
 #include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
+#include <cstring>
+#include <functional>
 #include <iterator>
 
 namespace covey::core {
+
+namespace {
+
+/// Combines the bytes that both strings have into `out`, a word at a time.
+template <class F>
+void combine_bytes(std::string& out, std::string_view other, F f) {
+  auto* bytes = out.data();
+  auto combine = [&](size_t offset, size_t count) {
+    uint64_t x = 0;
+    uint64_t y = 0;
+    std::memcpy(&x, bytes + offset, count);
+    std::memcpy(&y, other.data() + offset, count);
+    x = f(x, y);
+    std::memcpy(bytes + offset, &x, count);
+  };
+  auto size = std::min(out.size(), other.size());
+  auto rest = size % sizeof(uint64_t);
+  for (size_t offset = 0; offset < size - rest; offset += sizeof(uint64_t))
+    combine(offset, sizeof(uint64_t));
+  if (rest != 0)
+    combine(size - rest, rest);
+}
+
+} // namespace
 
 collection_items combined(set_operation how,
                           const std::vector<collection_items>& sets) {
@@ -42,8 +68,9 @@ std::string combined(bit_operation how,
     return {};
   std::string result{values.front()};
   if (how == bit_operation::not_of) {
-    for (auto& c : result)
-      c = static_cast<char>(~c);
+    combine_bytes(result, values.front(), [](uint64_t x, uint64_t) {
+      return ~x;
+    });
     return result;
   }
   // A short value is padded with zeros, but only its own bytes are visited.
@@ -54,13 +81,12 @@ std::string combined(bit_operation how,
     result.resize(how == bit_operation::and_of
                     ? std::min(result.size(), other.size())
                     : longest);
-    std::transform(
-      other.begin(), other.begin() + std::min(other.size(), result.size()),
-      result.begin(), result.begin(), [how](char x, char y) {
-        return static_cast<char>(how == bit_operation::and_of  ? x & y
-                                 : how == bit_operation::or_of ? x | y
-                                                               : x ^ y);
-      });
+    if (how == bit_operation::and_of)
+      combine_bytes(result, other, std::bit_and<>{});
+    else if (how == bit_operation::or_of)
+      combine_bytes(result, other, std::bit_or<>{});
+    else
+      combine_bytes(result, other, std::bit_xor<>{});
   }
   result.resize(longest);
   return result;

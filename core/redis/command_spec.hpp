@@ -21,10 +21,6 @@ namespace covey::core {
 
 class database;
 
-namespace on_rows {
-class string_key;
-} // namespace on_rows
-
 namespace command_flag {
 
 enum : uint64_t {
@@ -83,8 +79,9 @@ enum : uint64_t {
   /// GET and SET, whose forms without options have fast paths.
   plain_get = 1 << 24,
   plain_set = 1 << 25,
-  /// Changes few bytes of a string, so a large result is stored in pieces.
-  edits_pieces = 1 << 26,
+  /// A command on strings that needs no `value_state::load`. Commands on any
+  /// type get none either.
+  uses_parts = 1 << 26,
   /// Runs only if none of its keys exists.
   needs_absent_keys = 1 << 27,
   /// Watches its keys for a transaction, and returns none of their data.
@@ -155,9 +152,6 @@ struct command_spec {
   using row_function = reply(database&, const command_line&);
   /// Gets command lines of any arity, and returns views into them.
   using key_function = std::vector<std::string_view>(const command_line&);
-  /// Returns nothing if the command must run on the whole string.
-  using part_function
-    = std::optional<reply>(core::on_rows::string_key&, const command_line&);
   /// Returns the events for one changed key of a command line.
   using event_function
     = std::string(const command_spec&, const command_line&, std::string_view);
@@ -191,9 +185,6 @@ struct command_spec {
   /// For a command without keys that has a `handler`.
   command_spec in_scripts(pure_function* x) const {
     return changed(&command_spec::run, x);
-  }
-  command_spec with_part(part_function* x) const {
-    return changed(&command_spec::on_part, x);
   }
   command_spec merges_as(merge_action x) const {
     return changed(&command_spec::merging, x);
@@ -265,9 +256,6 @@ struct command_spec {
   row_function* on_rows = nullptr;
   /// The command that replaces this one in a transaction or script on one key.
   std::string_view single_key_form;
-  /// Tried before `run` in linearizable keyspaces, which store large strings in
-  /// pieces.
-  part_function* on_part = nullptr;
   merge_action merging = merge_action::refuse;
   /// The first argument that `pack_arguments` packs. 0: none.
   size_t value_index = 0;

@@ -46,7 +46,7 @@ reply expire(const command_call& x, int64_t scale, int64_t base_ms) {
   if (*at_ms <= static_cast<int64_t>(passed_ms))
     x.state.remove();
   else
-    x.state.set(*x.state.value, static_cast<uint64_t>(*at_ms));
+    x.state.set_expiry(static_cast<uint64_t>(*at_ms));
   return reply::integer(1);
 }
 
@@ -73,8 +73,7 @@ reply expireat_ms(const command_call& x) {
 reply persist(const command_call& x) {
   if (!x.state.value || x.state.expires_at_ms == 0)
     return reply::integer(0);
-  x.state.expires_at_ms = 0;
-  x.state.keep(*x.state.value);
+  x.state.set_expiry(0);
   return reply::integer(1);
 }
 
@@ -114,10 +113,8 @@ reply getex(const command_call& x) {
     return result;
   auto option = lower(xs[2]);
   if (xs.size() == 3 && option == "persist") {
-    if (x.state.value && x.state.expires_at_ms != 0) {
-      x.state.expires_at_ms = 0;
-      x.state.keep(*x.state.value);
-    }
+    if (x.state.value && x.state.expires_at_ms != 0)
+      x.state.set_expiry(0);
     return result;
   }
   if (xs.size() != 4
@@ -131,7 +128,7 @@ reply getex(const command_call& x) {
   auto at_ms = expiry(option, xs[3], x.context.now_ms);
   if (!at_ms)
     return reply::error("ERR invalid expire time in 'getex' command");
-  x.state.set(*x.state.value, static_cast<uint64_t>(*at_ms));
+  x.state.set_expiry(static_cast<uint64_t>(*at_ms));
   return result;
 }
 

@@ -59,12 +59,12 @@ reply hlen(const command_call&, collection_access& items) {
 }
 
 reply hexists(const command_call& x, collection_access& items) {
-  return reply::integer(items.find(x.arguments[2]) ? 1 : 0);
+  return reply::integer(items.size_of(x.arguments[2]) ? 1 : 0);
 }
 
 reply hstrlen(const command_call& x, collection_access& items) {
-  auto found = items.find(x.arguments[2]);
-  return reply::integer(found ? static_cast<int64_t>(found->size()) : 0);
+  return reply::integer(
+    static_cast<int64_t>(items.size_of(x.arguments[2]).value_or(0)));
 }
 
 reply hscan(const command_call& x, collection_access& items) {
@@ -101,7 +101,7 @@ reply hmset(const command_call& x, collection_access& items) {
 
 reply hsetnx(const command_call& x, collection_access& items) {
   const auto& xs = x.arguments;
-  if (items.find(xs[2]))
+  if (items.size_of(xs[2]))
     return reply::integer(0);
   items.put(xs[2], xs[3]);
   return reply::integer(1);

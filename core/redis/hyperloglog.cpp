@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstring>
+#include <numeric>
+#include <utility>
 
 namespace covey::core {
 
@@ -10,7 +13,7 @@ namespace {
 // DO NOT CHANGE: these define the format.
 constexpr std::string_view hll_magic = "HYLL";
 constexpr size_t hll_encoding_at = 4;
-constexpr size_t hll_header_bytes = 16;
+constexpr size_t hll_header_bytes = hyperloglog::header_bytes;
 constexpr size_t hll_dense_bytes
   = hll_header_bytes + hyperloglog::register_count * 6 / 8;
 constexpr char hll_dense = 0;
@@ -72,21 +75,159 @@ double ertl_tau(double x) {
   return sum / 3;
 }
 
+/// Its last byte marks the cached count as stale.
+std::string hll_header(char encoding) {
+  std::string result{hll_magic};
+  result.resize(hll_header_bytes);
+  result[hll_encoding_at] = encoding;
+  result.back() = '\x80';
+  return result;
+}
+
+/// Calls `f(first, count, rank)` for each run of equal registers. Returns false
+/// if the opcodes are malformed.
+template <class F>
+bool for_each_run(std::string_view opcodes, F f) {
+  size_t next = 0;
+  for (size_t i = 0; i < opcodes.size(); ++i) {
+    size_t code = static_cast<uint8_t>(opcodes[i]);
+    auto run = (code & (code >= 0x80 ? 3 : 63)) + 1;
+    if (code >= 0x40 && code < 0x80) {
+      if (++i == opcodes.size())
+        return false;
+      run = ((code & 63) << 8 | static_cast<uint8_t>(opcodes[i])) + 1;
+    }
+    if (run > hyperloglog::register_count - next)
+      return false;
+    f(next, run, static_cast<uint8_t>(code >= 0x80 ? (code >> 2 & 31) + 1 : 0));
+    next += run;
+  }
+  return next == hyperloglog::register_count;
+}
+
+/// Encodes registers, in their order, as a sparse value.
+class sparse_writer {
+public:
+  void add(size_t count, uint8_t rank) {
+    if (count != 0 && rank != rank_)
+      end_run();
+    rank_ = count != 0 ? rank : rank_;
+    count_ += count;
+  }
+  /// Empty if the sketch needs the dense encoding.
+  std::string finish() {
+    constexpr size_t max_sparse_bytes = 3000;
+    end_run();
+    return fits_ && out_.size() <= max_sparse_bytes ? std::move(out_)
+                                                    : std::string{};
+  }
+
+private:
+  void end_run() {
+    fits_ = fits_ && rank_ <= 32;
+    if (rank_ == 0 && count_ > 64)
+      out_ += static_cast<char>(0x40 | (count_ - 1) >> 8);
+    if (rank_ == 0 && count_ > 0)
+      out_ += static_cast<char>(std::exchange(count_, 0) - 1);
+    for (size_t run = 0; count_ > 0; count_ -= run) {
+      run = std::min<size_t>(count_, 4);
+      out_ += static_cast<char>(0x80 | (rank_ - 1U) << 2 | (run - 1));
+    }
+  }
+
+  std::string out_ = hll_header(hll_sparse);
+  size_t count_ = 0;
+  uint8_t rank_ = 0;
+  bool fits_ = true;
+};
+
+bool raise_dense_register(string_access& value, hyperloglog::update x) {
+  auto [index, rank] = x;
+  auto offset = hll_header_bytes + index * 6 / 8;
+  auto shift = index * 6 % 8;
+  auto bytes = value.read(offset, 2);
+  auto bits = little_endian_of(bytes);
+  if (rank <= (bits >> shift & 63))
+    return false;
+  bits = (bits & ~(uint64_t{63} << shift)) | uint64_t{rank} << shift;
+  for (size_t i = 0; i < bytes.size(); ++i)
+    bytes[i] = static_cast<char>(bits >> (8 * i));
+  value.write(offset, bytes);
+  return true;
+}
+
+std::optional<bool> edit_sparse(std::string_view opcodes,
+                                const std::vector<hyperloglog::update>& updates,
+                                std::string& replacement) {
+  sparse_writer out;
+  auto next = updates.begin();
+  auto has_changed = false;
+  auto copy_run = [&](size_t first, size_t count, uint8_t rank) {
+    auto end = first + count;
+    for (; next != updates.end() && next->first < end; ++next) {
+      // The last update of a register has the highest rank.
+      if (next->second <= rank
+          || (next + 1 != updates.end() && next[1].first == next->first))
+        continue;
+      out.add(next->first - first, rank);
+      out.add(1, next->second);
+      first = next->first + 1;
+      has_changed = true;
+    }
+    out.add(end - first, rank);
+  };
+  if (!for_each_run(opcodes, copy_run))
+    return std::nullopt;
+  if (!has_changed)
+    return false;
+  replacement = out.finish();
+  return replacement.empty() ? std::nullopt : std::optional{true};
+}
+
 } // namespace
 
-bool hyperloglog::has_header(std::string_view value) {
-  if (value.size() < hll_header_bytes
-      || value.substr(0, hll_magic.size()) != hll_magic)
+bool hyperloglog::has_header(std::string_view start, size_t size) {
+  if (start.size() < hll_header_bytes
+      || start.substr(0, hll_magic.size()) != hll_magic)
     return false;
-  return value[hll_encoding_at] == hll_sparse
-         || (value[hll_encoding_at] == hll_dense
-             && value.size() == hll_dense_bytes);
+  return start[hll_encoding_at] == hll_sparse
+         || (start[hll_encoding_at] == hll_dense && size == hll_dense_bytes);
+}
+
+hyperloglog::update hyperloglog::update_for(std::string_view element) {
+  auto hash = murmur_hash(element);
+  return {hash % register_count,
+          static_cast<uint8_t>(__builtin_ctzll(hash >> hll_index_bits
+                                               | uint64_t{1} << hll_rank_bits)
+                               + 1)};
+}
+
+std::optional<bool> hyperloglog::edit(string_access& value,
+                                      const std::vector<update>& updates,
+                                      std::string& replacement) {
+  // Each change in place copies a piece of the value.
+  constexpr size_t max_dense_updates = 64;
+  if (value.size() != hll_dense_bytes)
+    return edit_sparse(value.read(hll_header_bytes, SIZE_MAX), updates,
+                       replacement);
+  if (updates.size() > max_dense_updates
+      || value.read(hll_encoding_at, 1) != std::string(1, hll_dense))
+    return std::nullopt;
+  auto has_changed = false;
+  for (auto x : updates)
+    has_changed = raise_dense_register(value, x) || has_changed;
+  if (has_changed)
+    value.write(0, hll_header(hll_dense));
+  return has_changed;
 }
 
 bool hyperloglog::merge(std::string_view value) {
   auto body = value.substr(hll_header_bytes);
   if (value[hll_encoding_at] == hll_sparse)
-    return merge_sparse(body);
+    return for_each_run(body, [this](size_t first, size_t count, uint8_t rank) {
+      for (auto k = first; rank != 0 && k < first + count; ++k)
+        registers_[k] = std::max(registers_[k], rank);
+    });
   is_dense_ = true;
   // Three bytes hold four registers.
   for (size_t i = 0; i < register_count; i += 4) {
@@ -98,45 +239,24 @@ bool hyperloglog::merge(std::string_view value) {
   return true;
 }
 
-bool hyperloglog::merge_sparse(std::string_view opcodes) {
-  size_t next = 0;
-  for (size_t i = 0; i < opcodes.size(); ++i) {
-    size_t code = static_cast<uint8_t>(opcodes[i]);
-    auto run = (code & (code >= 0x80 ? 3 : 63)) + 1;
-    if (code >= 0x40 && code < 0x80) {
-      if (++i == opcodes.size())
-        return false;
-      run = ((code & 63) << 8 | static_cast<uint8_t>(opcodes[i])) + 1;
-    }
-    if (run > register_count - next)
-      return false;
-    if (code >= 0x80)
-      for (auto k = next; k < next + run; ++k)
-        registers_[k]
-          = std::max(registers_[k], static_cast<uint8_t>((code >> 2 & 31) + 1));
-    next += run;
-  }
-  return next == register_count;
-}
-
-bool hyperloglog::add(std::string_view element) {
-  auto hash = murmur_hash(element);
-  auto rank = static_cast<uint8_t>(
-    __builtin_ctzll(hash >> hll_index_bits | uint64_t{1} << hll_rank_bits) + 1);
-  auto& stored = registers_[hash % register_count];
-  if (rank <= stored)
-    return false;
-  stored = rank;
-  return true;
+bool hyperloglog::add(update x) {
+  auto& stored = registers_[x.first];
+  return std::exchange(stored, std::max(stored, x.second)) < x.second;
 }
 
 int64_t hyperloglog::count() const {
   constexpr double m = register_count;
   // 1 / (2 ln 2)
   constexpr double alpha = 0.7213475204444817;
-  std::array<double, 64> histogram{};
-  for (auto rank : registers_)
-    ++histogram[rank];
+  std::array<uint32_t, 64> histogram{};
+  for (size_t i = 0; i < register_count; i += sizeof(uint64_t)) {
+    uint64_t ranks = 0;
+    std::memcpy(&ranks, &registers_[i], sizeof(ranks));
+    for (; ranks != 0; ranks >>= 8)
+      ++histogram[ranks & 63];
+  }
+  histogram[0] = register_count
+                 - std::accumulate(histogram.begin() + 1, histogram.end(), 0U);
   if (histogram[0] == m)
     return 0;
   auto sum = m * ertl_tau(1 - histogram[hll_rank_bits + 1] / m);
@@ -149,35 +269,15 @@ int64_t hyperloglog::count() const {
   return std::llround(alpha * m * m / sum);
 }
 
-bool hyperloglog::append_sparse(std::string& out) const {
-  constexpr size_t max_sparse_bytes = 3000;
-  for (size_t i = 0, run = 0; i < register_count; i += run) {
-    auto rank = registers_[i];
-    auto end = rank == 0 ? register_count : std::min(i + 4, register_count);
-    for (run = 1; i + run < end && registers_[i + run] == rank;)
-      ++run;
-    if (rank != 0) {
-      out += static_cast<char>(0x80 | (rank - 1U) << 2 | (run - 1));
-    } else {
-      if (run > 64)
-        out += static_cast<char>(0x40 | (run - 1) >> 8);
-      out += static_cast<char>(run - 1);
-    }
-    if (rank > 32 || out.size() > max_sparse_bytes)
-      return false;
-  }
-  return true;
-}
-
 std::string hyperloglog::encode() const {
-  std::string result{hll_magic};
-  result.resize(hll_header_bytes);
-  // Marks the cached count as stale.
-  result.back() = '\x80';
-  if (!is_dense_ && append_sparse(result)) {
-    result[hll_encoding_at] = hll_sparse;
-    return result;
+  if (!is_dense_) {
+    sparse_writer out;
+    for (auto rank : registers_)
+      out.add(1, rank);
+    if (auto sparse = out.finish(); !sparse.empty())
+      return sparse;
   }
+  auto result = hll_header(hll_dense);
   result.resize(hll_dense_bytes);
   for (size_t i = 0; i < register_count; i += 4) {
     uint32_t bits = 0;

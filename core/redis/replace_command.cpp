@@ -10,6 +10,7 @@ namespace {
 
 reply replace_if_same(const command_call& x) {
   const auto& xs = x.arguments;
+  x.state.load();
   if (fingerprint(x.state) != xs[2])
     return reply::integer(0);
   if (xs.size() < 6) {

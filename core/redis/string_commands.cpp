@@ -3,7 +3,6 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
-#include "covey/core/redis/linearizable/string_part_commands.hpp"
 
 #include <algorithm>
 
@@ -88,6 +87,8 @@ reply set(const command_call& x) {
   if ((how.gets || how.equal) && state.value
       && state.kind() != value_kind::string)
     return reply::error(wrong_kind);
+  if (how.gets || how.equal)
+    state.load();
   auto before = how.gets ? value_of(state) : reply{};
   if (!state.is_string)
     before.text = unpack_string(std::move(before.text));
@@ -161,7 +162,7 @@ reply type(const command_call& x) {
 }
 
 int64_t length_of(const value_state& x) {
-  return x.value ? static_cast<int64_t>(x.value->size()) : 0;
+  return static_cast<int64_t>(x.size());
 }
 
 reply strlen(const command_call& x) {
@@ -169,11 +170,9 @@ reply strlen(const command_call& x) {
 }
 
 reply append(const command_call& x) {
-  auto next = x.state.value.value_or(std::string{});
-  next += x.arguments[2];
-  if (next.size() > x.context.max_value_bytes)
+  if (x.state.size() + x.arguments[2].size() > x.context.max_value_bytes)
     return reply::error(too_long);
-  x.state.keep(std::move(next));
+  x.state.write(x.state.size(), x.arguments[2]);
   return reply::integer(length_of(x.state));
 }
 
@@ -182,10 +181,8 @@ reply getrange(const command_call& x) {
   auto last = to_integer(x.arguments[3]);
   if (!first || !last)
     return reply::error(not_an_integer);
-  auto [offset, count]
-    = string_range(*first, *last, static_cast<size_t>(length_of(x.state)));
-  return reply::bulk(count == 0 ? std::string{}
-                                : x.state.value->substr(offset, count));
+  auto [offset, count] = string_range(*first, *last, x.state.size());
+  return reply::bulk(x.state.read(offset, count));
 }
 
 reply setrange(const command_call& x) {
@@ -200,10 +197,7 @@ reply setrange(const command_call& x) {
   auto end = static_cast<uint64_t>(*offset) + part.size();
   if (end > x.context.max_value_bytes)
     return reply::error(too_long);
-  auto next = x.state.value.value_or(std::string{});
-  next.resize(std::max<size_t>(next.size(), end));
-  next.replace(static_cast<size_t>(*offset), part.size(), part);
-  x.state.keep(std::move(next));
+  x.state.write(static_cast<size_t>(*offset), part);
   return reply::integer(length_of(x.state));
 }
 
@@ -232,9 +226,10 @@ reply encoding(const command_call& x) {
   if (auto kind = x.state.kind(); kind != value_kind::string)
     return encoding_of(*x.state.value, kind);
   constexpr size_t embedded = 44;
-  return reply::bulk(to_integer(*x.state.value)          ? "int"
-                     : x.state.value->size() <= embedded ? "embstr"
-                                                         : "raw");
+  auto start = x.state.read(0, embedded + 1);
+  return reply::bulk(to_integer(start)          ? "int"
+                     : start.size() <= embedded ? "embstr"
+                                                : "raw");
 }
 
 } // namespace
@@ -270,16 +265,11 @@ void add_string_commands(std::vector<value_command>& out) {
      {"exists", -2, flag::per_key, exists, any, all_keys},
      {"touch", -2, flag::per_key, exists, any, all_keys},
      {"type", 2, flag::read, type, any},
-     command_spec{"strlen", 2, flag::read, strlen}.with_part(
-       on_rows::length_of_parts),
-     command_spec{"append", 3, flag::write, append}.with_part(
-       on_rows::append_part),
-     command_spec{"getrange", 4, flag::read, getrange}.with_part(
-       on_rows::get_part),
-     command_spec{"substr", 4, flag::read, getrange}.with_part(
-       on_rows::get_part),
-     command_spec{"setrange", 4, flag::write, setrange}.with_part(
-       on_rows::set_part),
+     {"strlen", 2, flag::uses_parts, strlen},
+     {"append", 3, flag::write | flag::uses_parts, append},
+     {"getrange", 4, flag::uses_parts, getrange},
+     {"substr", 4, flag::uses_parts, getrange},
+     {"setrange", 4, flag::write | flag::uses_parts, setrange},
      {"object|encoding", 2, flag::hidden, encoding, any}});
 }
 

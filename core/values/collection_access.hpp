@@ -11,10 +11,18 @@ namespace covey::core {
 /// anything.
 class collection_access {
 public:
+  /// Redis promises no order, but keeps one in collections up to this size.
+  static constexpr size_t max_sorted_size = 512;
+
   virtual ~collection_access() = default;
 
   virtual size_t size() const = 0;
   virtual std::optional<std::string_view> find(std::string_view field) = 0;
+  /// The size of the field's value, which need not be read for that.
+  virtual std::optional<size_t> size_of(std::string_view field) {
+    auto value = find(field);
+    return value ? std::optional{value->size()} : std::nullopt;
+  }
   /// Returns true if the field is new. `field` must outlive this object.
   virtual bool put(std::string_view field, std::string_view value) = 0;
   /// As `put`, but a field of a hash keeps its expiry time.
@@ -23,8 +31,12 @@ public:
   }
   /// Returns true if the field existed. `field` must outlive this object.
   virtual bool erase(std::string_view field) = 0;
-  /// Sorted by field.
+  /// Sorted by field, at least up to `max_sorted_size`.
   virtual collection_items all() = 0;
+  /// As `all`, for a caller that ignores the values.
+  virtual collection_items all_names() {
+    return all();
+  }
   /// `count` different elements, or all if there are fewer.
   virtual collection_items sample(size_t count, uint64_t random) = 0;
   /// Adds about `count` elements from `cursor` on, and returns the next cursor.

@@ -39,6 +39,10 @@ public:
 
   virtual const item_context& context() const = 0;
   virtual std::optional<item> find() = 0;
+  /// As `find`, but it may return only the first bytes of a large string.
+  virtual std::optional<item> find_start() {
+    return find();
+  }
   /// Counts the last `find` as a hit or a miss. With `marks`, a hit also
   /// protects the item from eviction.
   virtual void count_read(bool marks) = 0;

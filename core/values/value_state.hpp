@@ -4,6 +4,7 @@
 
 #include "covey/core/values/collection_access.hpp"
 #include "covey/core/values/command_line.hpp"
+#include "covey/core/values/string_access.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,6 +36,11 @@ struct value_state {
   collection_access* elements = nullptr;
   /// The caller drops `value` unless it has changed, so a read may take it.
   bool is_disposable = false;
+  /// Set if the store reads strings in parts. The `value` of a string is then
+  /// empty until `load`.
+  string_access* parts = nullptr;
+  /// The command has given `value` new content.
+  bool is_replaced = false;
 
   /// There must be a value.
   value_kind kind() const {
@@ -43,13 +49,44 @@ struct value_state {
   void set(std::string next, uint64_t expires_ms) {
     value = std::move(next);
     expires_at_ms = expires_ms;
+    changed = is_replaced = true;
+  }
+  /// There must be a value. 0 means never, whatever the keyspace's default.
+  void set_expiry(uint64_t expires_ms) {
+    expires_at_ms = expires_ms;
+    keeps_expiry = keeps_expiry || expires_ms == 0;
     changed = true;
   }
   /// With the expiry that it has.
   void keep(std::string next) {
     keeps_expiry = value.has_value();
     value = std::move(next);
+    changed = is_replaced = true;
+  }
+  /// Makes `value` complete.
+  void load() {
+    if (parts != nullptr && value && is_string)
+      *value = parts->read(0, SIZE_MAX);
+  }
+  // As in `string_access`, for an absent key or a string. They need no `load`.
+  size_t size() const {
+    return parts != nullptr ? parts->size() : value ? value->size() : 0;
+  }
+  std::string read(size_t offset, size_t count) const {
+    if (offset >= size())
+      return {};
+    return parts != nullptr ? parts->read(offset, count)
+                            : value->substr(offset, count);
+  }
+  void write(size_t offset, std::string_view bytes) {
+    keeps_expiry = value.has_value();
     changed = true;
+    if (!value)
+      value.emplace();
+    if (parts != nullptr)
+      parts->write(offset, bytes);
+    else
+      overwrite_part(*value, offset, bytes);
   }
   void remove() {
     changed = changed || value.has_value();

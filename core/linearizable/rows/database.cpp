@@ -262,9 +262,7 @@ bool database::has_expired(const key_head& head) const {
 std::optional<key_head> database::find(std::string_view key) {
   std::string_view value;
   auto head = find(key, value);
-  if (head && head->has_pieces())
-    head->value = string_pieces{*this, *head}.read(0, head->size);
-  else if (head)
+  if (head)
     head->value = std::string{value};
   return head;
 }
@@ -320,7 +318,11 @@ void database::unlink(std::string_view key, const key_head& old,
                       const key_head& next) {
   if (auto due_ms = old.due_ms(); due_ms != 0 && due_ms != next.due_ms())
     put_row(row_key::expiry(totals_.generation, due_ms, key), {});
-  if (old.collection != 0 && old.collection != next.collection)
+  if (old.collection == 0 || old.collection == next.collection)
+    return;
+  if (old.has_pieces() && old.size <= string_pieces::max_erased_bytes)
+    string_pieces{*this, old}.assign({}, old.size);
+  else
     add_garbage(row_key::elements(totals_.generation, old.collection));
 }
 
@@ -331,6 +333,8 @@ void database::store_string(std::string_view key, std::string_view value,
   admit_value(value.size());
   key_head head;
   head.expires_at_ms = expires_at_ms;
+  if (value.size() > string_pieces::piece_bytes)
+    value = place_string(*this, head, value, old);
   store(key, head, value, old);
 }
 
@@ -359,8 +363,6 @@ void database::store(std::string_view key, key_head& head,
     put_row(row_key::expiry(totals_.generation, due_ms, key), "");
     notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, due_ms);
   }
-  if (head.has_pieces() && !value.empty())
-    string_pieces{*this, head}.assign(std::exchange(value, {}));
   head.version = next_version();
   note_change(key,
               !old           ? key_change::action::created
@@ -400,7 +402,7 @@ void database::clear() {
   // The private key is no client's data, so it survives.
   auto was_hidden = std::exchange(hides_private_key, false);
   auto kept = context_.serves(context_.slot_for(private_key), private_key)
-                ? find(private_key)
+                ? find_with_value(*this, private_key)
                 : std::nullopt;
   hides_private_key = was_hidden;
   if (totals_.keys == (kept ? 1 : 0))
@@ -413,8 +415,10 @@ void database::clear() {
   if (context_.records_changes)
     notes_.changes.add({});
   hides_private_key = false;
-  if (kept && kept->collection == 0)
+  if (kept && kept->kind == value_kind::string) {
+    kept->collection = 0;
     store(private_key, std::move(*kept), std::nullopt);
+  }
   hides_private_key = was_hidden;
 }
 
@@ -431,7 +435,8 @@ void database::admit_value(size_t bytes) {
     fail(operation_status::too_large,
          "the value is too large: " + std::to_string(bytes)
            + " bytes, the limit is "
-           + std::to_string(context_.limits.value_bytes));
+           + std::to_string(context_.limits.value_bytes)
+           + " (limits.value-bytes)");
   else if (context_.disk_full)
     fail(operation_status::disk_full,
          "the disk is full on too many of the partition's replicas; delete "

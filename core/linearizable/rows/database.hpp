@@ -271,17 +271,17 @@ public:
   database(row_reader& rows, const partition_totals& totals,
            const execution_context& context, leader_notes& notes);
 
-  /// Deletes the key first if it, or its last field, has expired.
+  /// Deletes the key first if it, or its last field, has expired. The head of a
+  /// string in pieces has no value (`find_with_value`).
   std::optional<key_head> find(std::string_view key);
   /// Returns the value as a view, valid until the next call, and not in the
-  /// head. The view is empty for a string in pieces.
+  /// head.
   std::optional<key_head> find(std::string_view key, std::string_view& value);
   /// Replaces whatever the key has. An `expires_at_ms` of 0 means never.
   void store_string(std::string_view key, std::string_view value,
                     uint64_t expires_at_ms);
   /// `old` is what `find` has returned; its `value` is not used. The elements
-  /// of a replaced collection become garbage. For a string in pieces, a `value`
-  /// that is not empty replaces the pieces that differ from it.
+  /// or pieces of a replaced value are deleted.
   void store(std::string_view key, key_head head,
              const std::optional<key_head>& old);
   /// With `keeps_elements`, the caller has deleted them or takes them over.

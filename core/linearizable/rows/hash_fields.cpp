@@ -7,9 +7,12 @@ namespace covey::core {
 namespace {
 
 /// Decodes the stored values of the items from `first` on.
-void decode_hash_values(collection_items& items, size_t first) {
-  for (auto i = first; i < items.size(); ++i)
-    items[i].second = decode_hash_value(items[i].second).bytes;
+void decode_hash_values(row_collection& rows, collection_items& items,
+                        size_t first) {
+  for (auto i = first; i < items.size(); ++i) {
+    auto& [field, value] = items[i];
+    value = decode_hash_value(rows.large.load(rows.head(), field, value)).bytes;
+  }
 }
 
 } // namespace
@@ -32,8 +35,21 @@ hash_fields::find_with_expiry(std::string_view field) {
   auto stored = rows_.find(field);
   if (!stored)
     return std::nullopt;
-  auto result = decode_hash_value(*stored);
+  auto result
+    = decode_hash_value(rows_.large.load(rows_.head(), field, *stored));
   return result.has_expired(now_ms_) ? std::nullopt : std::optional{result};
+}
+
+std::optional<size_t> hash_fields::size_of(std::string_view field) {
+  auto stored = rows_.find(field);
+  if (!stored)
+    return std::nullopt;
+  auto start = decode_hash_value(*stored);
+  if (start.has_expired(now_ms_))
+    return std::nullopt;
+  auto whole
+    = std::max<size_t>(rows_.large.size_behind(*stored), stored->size());
+  return start.bytes.size() + (whole - stored->size());
 }
 
 std::optional<std::string_view> hash_fields::find(std::string_view field) {
@@ -42,7 +58,7 @@ std::optional<std::string_view> hash_fields::find(std::string_view field) {
 }
 
 bool hash_fields::put(std::string_view field, const hash_value& x) {
-  auto was_absent = expired_ > 0 && !find_with_expiry(field);
+  auto was_absent = expired_ > 0 && !size_of(field);
   auto is_new = needs_hash_envelope(x) ? rows_.put(field, encode(x))
                                        : rows_.put(field, x.bytes);
   expired_ -= was_absent && !is_new ? 1 : 0;
@@ -60,18 +76,18 @@ void hash_fields::update(std::string_view field, std::string_view value) {
 }
 
 bool hash_fields::erase(std::string_view field) {
-  return (expired_ == 0 || find_with_expiry(field)) && rows_.erase(field);
+  return (expired_ == 0 || size_of(field)) && rows_.erase(field);
 }
 
 collection_items hash_fields::all() {
   auto result = rows_.all();
-  decode_hash_values(result, 0);
+  decode_hash_values(rows_, result, 0);
   return result;
 }
 
 collection_items hash_fields::sample(size_t count, uint64_t random) {
   auto result = rows_.sample(std::min(count, size()), random);
-  decode_hash_values(result, 0);
+  decode_hash_values(rows_, result, 0);
   return result;
 }
 
@@ -79,7 +95,7 @@ uint64_t hash_fields::page(uint64_t cursor, size_t count,
                            collection_items& out) {
   auto first = out.size();
   auto next = rows_.page(cursor, count, out);
-  decode_hash_values(out, first);
+  decode_hash_values(rows_, out, first);
   return next;
 }
 

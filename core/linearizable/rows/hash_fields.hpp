@@ -17,6 +17,7 @@ public:
     return rows_.size() - expired_;
   }
   std::optional<std::string_view> find(std::string_view field) override;
+  std::optional<size_t> size_of(std::string_view field) override;
   /// Removes the field's expiry time.
   bool put(std::string_view field, std::string_view value) override {
     return put(field, hash_value{value});
@@ -24,6 +25,9 @@ public:
   void update(std::string_view field, std::string_view value) override;
   bool erase(std::string_view field) override;
   collection_items all() override;
+  collection_items all_names() override {
+    return rows_.all();
+  }
   collection_items sample(size_t count, uint64_t random) override;
   uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
 

@@ -32,7 +32,7 @@ auto find_field(collection_items& items, std::string_view field) {
 
 row_collection::row_collection(database& db, value_kind kind,
                                const std::optional<key_head>& head)
-  : expiries(db), db_(db), is_new_(!head),
+  : expiries(db), large(db), db_(db), is_new_(!head),
     was_empty_(!head || head->size == 0) {
   head_.kind = kind;
   if (head)
@@ -53,6 +53,8 @@ uint64_t row_collection::expiry_of(std::string_view stored) const {
 void row_collection::decode_bucket(std::string_view bytes,
                                    collection_items& out) {
   hold_element(db_, bytes.size());
+  if (large_fields::is_stub(bytes))
+    return large.open(rows_.emplace_front(bytes), out);
   byte_reader in{rows_.emplace_front(bytes)};
   while (in.ok() && in.remaining() > 0) {
     auto field = in.bytes();
@@ -80,7 +82,7 @@ collection_items& row_collection::read_bucket(std::string_view field) {
   return last_items_;
 }
 
-void row_collection::write_bucket() {
+void row_collection::write_bucket(uint64_t large_bytes) {
   if (head_.collection == 0) {
     auto fresh = db_.new_collection(head_.kind);
     head_.collection = fresh.collection;
@@ -88,8 +90,8 @@ void row_collection::write_bucket() {
       head_.expires_at_ms = fresh.expires_at_ms;
   }
   changed_ = true;
-  std::optional<std::string> row;
-  if (!last_items_.empty()) {
+  auto row = large.store(head_, *last_bucket_, last_items_, large_bytes);
+  if (!row && !last_items_.empty()) {
     const auto& first = last_items_.front();
     row.emplace().reserve(first.first.size() + first.second.size()
                           + usual_length_bytes);
@@ -198,13 +200,18 @@ bool row_collection::put_in_row(std::string_view field,
   auto& items = read_bucket(field);
   auto i = find_field(items, field);
   auto is_new = i == items.end();
-  auto old_bytes = is_new ? 0 : packed_elements::size_of(field, i->second);
+  auto large_bytes = items.empty() ? 0 : large.size_behind(items[0].second);
+  auto old_bytes
+    = is_new ? 0 : large_bytes + packed_elements::size_of(field, i->second);
   auto old_ms = is_new ? 0 : expiry_of(i->second);
+  // A bucket of several fields holds their whole values.
+  if (is_new && large_bytes != 0)
+    items[0].second = large.load(head_, items[0].first, items[0].second);
   if (is_new)
     items.emplace_back(field, value);
   else
     i->second = value;
-  write_bucket();
+  write_bucket(large_bytes);
   expiries.note(head_, field, old_ms, expiry_of(value));
   head_.size += is_new ? 1 : 0;
   count_bytes(old_bytes, packed_elements::size_of(field, value));
@@ -240,10 +247,11 @@ bool row_collection::erase(std::string_view field) {
     auto i = find_field(items, field);
     if (i == items.end())
       return false;
-    count_bytes(packed_elements::size_of(field, i->second), 0);
+    auto large_bytes = large.size_behind(i->second);
+    count_bytes(large_bytes + packed_elements::size_of(field, i->second), 0);
     expiries.note(head_, field, expiry_of(i->second), 0);
     items.erase(i);
-    write_bucket();
+    write_bucket(large_bytes);
   }
   --head_.size;
   return true;
@@ -265,8 +273,9 @@ void row_collection::pack_if_small() {
                   auto first = items.size();
                   decode_bucket(value, items);
                   for (auto i = first; i < items.size(); ++i)
-                    bytes += packed_elements::size_of(items[i].first,
-                                                      items[i].second);
+                    bytes += large.size_behind(items[i].second)
+                             + packed_elements::size_of(items[i].first,
+                                                        items[i].second);
                   return bytes <= max_bytes;
                 });
   head_.value.clear();
@@ -336,24 +345,37 @@ uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
   constexpr size_t max_empty_rows = 4096;
   size_t empty_rows = 0;
   uint64_t next = 0;
-  db_.scan_rows(key_of(std::min(cursor, bucket_count - 1)),
-                key_of(bucket_count),
-                [&](std::string_view key, std::string_view value) {
-                  if (value.empty() && ++empty_rows > max_empty_rows)
-                    next = bucket_in(key);
-                  if (expired.skips_row(db_, key, value))
-                    return true;
-                  collection_items items;
-                  decode_bucket(value, items);
-                  expired.remove_from(items);
-                  // The items of a bucket share a cursor.
-                  for (size_t i = 0; i < items.size() && next == 0; ++i)
-                    if (!out.add(std::string{items[i].first},
-                                 std::string{items[i].second}, i > 0))
-                      next = bucket_in(key);
-                  rows_.pop_front();
-                  return next == 0;
-                });
+  std::optional<uint64_t> stub;
+  auto add_row = [&](std::string_view key, std::string_view value) {
+    if (value.empty() && ++empty_rows > max_empty_rows)
+      next = bucket_in(key);
+    if (expired.skips_row(db_, key, value))
+      return true;
+    // Its pieces can be read only after the scan.
+    if (large_fields::is_stub(value)) {
+      stub = bucket_in(key);
+      return false;
+    }
+    collection_items items;
+    decode_bucket(value, items);
+    expired.remove_from(items);
+    // The items of a bucket share a cursor.
+    for (size_t i = 0; i < items.size() && next == 0; ++i)
+      if (!out.add(std::string{items[i].first}, std::string{items[i].second},
+                   i > 0))
+        next = bucket_in(key);
+    rows_.pop_front();
+    return next == 0;
+  };
+  for (auto first = std::min(cursor, bucket_count - 1); first < bucket_count;
+       first = *std::exchange(stub, std::nullopt) + 1) {
+    db_.scan_rows(key_of(first), key_of(bucket_count), add_row);
+    if (!stub)
+      break;
+    for (const auto& [field, value] : expired.visible(bucket(*stub)))
+      if (!out.add(std::string{field}, std::string{value}))
+        return *stub;
+  }
   return next;
 }
 
@@ -363,6 +385,8 @@ collection_items row_collection::bucket(uint64_t number) {
   collection_items result;
   if (auto row = db_.get_row(key_of(number)))
     decode_bucket(*row, result);
+  for (auto& [field, value] : result)
+    value = large.load(head_, field, value);
   return result;
 }
 
@@ -370,10 +394,13 @@ collection_items row_collection::all() {
   if (head_.is_packed())
     return expired.visible(packed_items(0, bucket_count));
   collection_items result;
+  result.reserve(
+    std::min<uint64_t>(head_.size, db_.context().limits.rows_read));
   read_range(0, bucket_count, SIZE_MAX, result);
   if (db_.status() != operation_status::ok)
     return {};
-  std::sort(result.begin(), result.end());
+  if (result.size() <= max_sorted_size)
+    std::sort(result.begin(), result.end());
   return result;
 }
 

@@ -5,6 +5,7 @@
 #include "covey/core/linearizable/rows/collection_part.hpp"
 #include "covey/core/linearizable/rows/expired_field_filter.hpp"
 #include "covey/core/linearizable/rows/field_expiries.hpp"
+#include "covey/core/linearizable/rows/large_fields.hpp"
 #include "covey/core/linearizable/rows/packed_elements.hpp"
 
 #include <forward_list>
@@ -19,7 +20,8 @@ namespace covey::core {
 /// when it outgrows the limits of `packed_elements`.
 ///
 /// The values of a hash are in their stored form, and include those that have
-/// expired. Commands use `hash_fields` instead.
+/// expired. Only `read_part` and `bucket` load the `large` ones. Commands use
+/// `hash_fields` instead.
 class row_collection final : public collection_access {
 public:
   /// `head` is the key's collection of this kind, or nothing for a new one.
@@ -64,6 +66,7 @@ public:
   field_expiries expiries;
   /// Applies to `all`, `sample`, `page` and `read_part`.
   expired_field_filter expired;
+  large_fields large;
 
 private:
   bool may_pack() const {
@@ -87,8 +90,8 @@ private:
   std::string key_of(uint64_t bucket) const;
   /// Returns `last_items_`.
   collection_items& read_bucket(std::string_view field);
-  /// Writes `last_items_` back.
-  void write_bucket();
+  /// Writes `last_items_` back. The bucket had `large_bytes` in pieces.
+  void write_bucket(uint64_t large_bytes);
   void decode_bucket(std::string_view bytes, collection_items& out);
   /// Reads buckets in [first, end) until `out` has `count` elements, or
   /// `max_skipped` rows were hidden. Returns the first unread bucket, or 0 if

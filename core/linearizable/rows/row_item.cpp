@@ -22,13 +22,19 @@ row_item::row_item(database& db, std::string_view key) : db_(db), key_(key) {
   db.reads() = {};
 }
 
-std::optional<item> row_item::find() {
+std::optional<item> row_item::find_start() {
+  constexpr uint64_t start_bytes = 64;
+  return find_bytes(start_bytes);
+}
+
+std::optional<item> row_item::find_bytes(uint64_t max_bytes) {
   std::string_view value;
   auto head = db_.find(key_, value);
   if (!head)
     return std::nullopt;
   if (head->has_pieces())
-    value = assembled_ = string_pieces{db_, *head}.read(0, head->size);
+    value = assembled_
+      = string_pieces{db_, *head}.read(0, std::min(head->size, max_bytes));
   else if (head->kind != value_kind::string)
     value = assembled_ = encode_items({}, head->kind);
   return item{value, head->expires_at_ms, item_version(head->version)};

@@ -16,7 +16,10 @@ public:
   const item_context& context() const override {
     return context_;
   }
-  std::optional<item> find() override;
+  std::optional<item> find() override {
+    return find_bytes(SIZE_MAX);
+  }
+  std::optional<item> find_start() override;
   void count_read(bool) override {}
   uint64_t store(std::string_view value, uint64_t expires_at_ms,
                  uint64_t same_version) override;
@@ -24,6 +27,7 @@ public:
   void remove() override;
 
 private:
+  std::optional<item> find_bytes(uint64_t max_bytes);
   uint64_t written_version() const;
 
   database& db_;

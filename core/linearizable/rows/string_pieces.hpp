@@ -1,4 +1,4 @@
-// A large string as rows of 4 KB (docs/internals/format/partitions.md).
+// A large value as rows of 4 KB (docs/internals/format/partitions.md).
 
 #pragma once
 
@@ -6,33 +6,44 @@
 
 namespace covey::core {
 
-/// Bytes that no row has are zero. The caller stores the head after a change.
+/// Bytes that no row has are zero. The caller stores the value's length.
 class string_pieces {
 public:
-  /// A partial write splits a string that is longer than this afterwards.
-  static constexpr size_t max_whole_bytes = 16 << 10;
+  /// DO NOT CHANGE: it is part of the stored format.
+  static constexpr size_t piece_bytes = 4 << 10;
+  /// Deleting up to this much at once is cheaper than leaving it to the
+  /// sweeper.
+  static constexpr size_t max_erased_bytes = 16 * piece_bytes;
 
-  /// `head` must have pieces. Both references outlive this object.
-  string_pieces(database& db, key_head& head) : db_(db), head_(head) {}
+  /// For the rows that begin with `prefix`. `db` outlives this object.
+  string_pieces(database& db, std::string prefix)
+    : db_(db), prefix_(std::move(prefix)) {}
+  /// For a string whose `head` has pieces.
+  string_pieces(database& db, const key_head& head);
 
-  /// The range must lie within the string.
+  /// The range must lie within the value. Returns nothing after a failure.
   std::string read(uint64_t offset, uint64_t size);
-  /// Extends the string if necessary.
   void write(uint64_t offset, std::string_view bytes);
-  /// `value` must not be shorter than the string.
-  void assign(std::string_view value);
+  /// Replaces a value of `old_size` bytes without reading it. The caller has
+  /// admitted the new one.
+  void assign(std::string_view value, uint64_t old_size);
 
 private:
-  std::string key_of(uint64_t piece) const;
+  std::string key_of(uint64_t piece) const {
+    return row_key::numbered(prefix_, piece);
+  }
 
   database& db_;
-  key_head& head_;
+  std::string prefix_;
 };
 
-/// Whether a partial write that leaves `size` bytes should split a string.
-bool should_split(const database& db, uint64_t size);
+/// Makes `head` that of a string with this value, in place of `old`. Writes a
+/// large value into pieces. Returns the bytes that belong into the head's row.
+std::string_view place_string(database& db, key_head& head,
+                              std::string_view value,
+                              const std::optional<key_head>& old);
 
-/// Gives the head of a whole string an id for pieces, and writes `value` there.
-void split_string(database& db, key_head& head, std::string_view value);
+/// As `database::find`, but the head of any string has its whole value.
+std::optional<key_head> find_with_value(database& db, std::string_view key);
 
 } // namespace covey::core

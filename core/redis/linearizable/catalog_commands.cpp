@@ -1,5 +1,6 @@
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
 
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/function_catalog.hpp"
 
 namespace covey::core::function_store {
@@ -26,16 +27,15 @@ private:
 
 reply read_catalog(database& db, const command_line& line) {
   private_access access{db};
-  std::string_view value;
-  db.find(line[1], value);
+  auto value = find_with_value(db, line[1]).value_or(key_head{}).value;
   return version_of(value) == line[2] ? reply::integer(1)
-                                      : reply::bulk(std::string{value});
+                                      : reply::bulk(std::move(value));
 }
 
 reply write_catalog(database& db, const command_line& line) {
   private_access access{db};
-  std::string_view value;
-  auto old = db.find(line[1], value);
+  auto old = find_with_value(db, line[1]);
+  auto value = old ? std::string_view{old->value} : std::string_view{};
   if (version_of(value) != line[2])
     return reply::integer(0);
   if (line[3].size() > value.size())
@@ -69,7 +69,7 @@ bool serves_catalog(const database& db) {
 
 std::optional<key_head> find_catalog(database& db) {
   private_access access{db};
-  return serves_catalog(db) ? db.find(private_key) : std::nullopt;
+  return serves_catalog(db) ? find_with_value(db, private_key) : std::nullopt;
 }
 
 } // namespace covey::core::function_store

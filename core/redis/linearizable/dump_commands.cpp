@@ -1,6 +1,7 @@
 #include "covey/core/redis/linearizable/dump_commands.hpp"
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/rdb/payload.hpp"
 
@@ -130,7 +131,7 @@ reply parse_memory_usage(const command_line& line, size_t& samples) {
 }
 
 reply on_rows::dump(database& db, const command_line& line) {
-  auto head = db.find(line[1]);
+  auto head = find_with_value(db, line[1]);
   if (!head)
     return {};
   // The payload of a stream omits repeated field names.
@@ -175,6 +176,8 @@ reply on_rows::memory(database& db, const command_line& line) {
   uint64_t bytes = row_key::head(0, 0, key).size() + encode(*head).size();
   if (head->due_ms() != 0)
     bytes += row_key::expiry(0, 0, key).size();
+  if (head->has_pieces())
+    bytes += head->size;
   if (head->kind != value_kind::string && !head->is_packed()) {
     auto exact
       = head->size <= samples ? measured_bytes(db, *head) : std::nullopt;

@@ -2,6 +2,7 @@
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/row_collection.hpp"
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 
@@ -94,7 +95,7 @@ reply bitop(database& db, const command_line& line) {
     return error;
   std::vector<std::string> values;
   for (size_t i = 3; i < line.size(); ++i) {
-    auto head = db.find(line[i]).value_or(key_head{});
+    auto head = find_with_value(db, line[i]).value_or(key_head{});
     if (head.kind != value_kind::string)
       return reply::error(wrong_kind);
     if (!head.value.empty() && !hold_element(db, head.value.size()))

@@ -4,12 +4,12 @@
 
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
+#include "covey/core/linearizable/rows/row_string.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
-#include "covey/core/redis/linearizable/string_part_commands.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/scan_options.hpp"
 #include "covey/core/values/reply_sink.hpp"
@@ -20,14 +20,14 @@ namespace covey::core::on_rows {
 
 namespace {
 
-/// Takes the string out of `head`. A collection appears as an empty one.
-value_state state_of(std::optional<key_head>& head) {
+/// A string or collection appears as an empty one.
+value_state state_of(const std::optional<key_head>& head) {
   value_state result;
   result.is_string = !head || head->kind == value_kind::string;
   if (!head)
     return result;
   result.value
-    = result.is_string ? std::move(head->value) : encode_items({}, head->kind);
+    = result.is_string ? std::string{} : encode_items({}, head->kind);
   result.expires_at_ms = head->expires_at_ms;
   return result;
 }
@@ -65,10 +65,13 @@ reply run_on_collection(const command_spec& spec, database& db,
 
 reply run_on_value(const command_spec& spec, database& db,
                    const command_line& line) {
-  auto head = db.find(line[1]);
+  row_string stored{db, line[1]};
+  const auto& head = stored.old();
   auto state = state_of(head);
   state.is_disposable = true;
-  auto old_size = state.value ? state.value->size() : 0;
+  state.parts = &stored;
+  if (spec.of && !spec.has(command_flag::uses_parts))
+    state.load();
   auto result = execute_command(spec, {line, state, db.next_command_context()});
   if (!state.changed)
     return result;
@@ -76,27 +79,16 @@ reply run_on_value(const command_spec& spec, database& db,
     db.remove(line[1], *head);
     return result;
   }
-  key_head next;
-  auto overwrites = spec.has(command_flag::overwrite);
   // Other commands change only the expiry of a collection.
-  if (head && head->kind != value_kind::string && !overwrites) {
-    next = *head;
-  } else {
-    next.value = std::move(*state.value);
-    if (overwrites || !head || next.value.size() > old_size)
-      db.admit_value(next.value.size());
-    // BITFIELD and EXPIRE then write only the pieces that they change.
-    if (head && head->has_pieces() && !overwrites
-        && next.value.size() >= old_size)
-      next.collection = head->collection;
-    else if (spec.has(command_flag::edits_pieces)
-             && should_split(db, next.value.size()))
-      next.collection = db.new_collection(value_kind::string).collection;
+  if (auto overwrites = spec.has(command_flag::overwrite);
+      state.is_replaced && (overwrites || state.is_string)) {
+    if (overwrites || !head || state.value->size() > stored.size())
+      db.admit_value(state.value->size());
+    stored.assign(std::move(*state.value));
   }
-  next.expires_at_ms = state.expires_at_ms != 0 || state.keeps_expiry
-                         ? state.expires_at_ms
-                         : db.default_expiry_ms();
-  db.store(line[1], std::move(next), head);
+  stored.save(state.expires_at_ms != 0 || state.keeps_expiry
+                ? state.expires_at_ms
+                : db.default_expiry_ms());
   return result;
 }
 
@@ -148,9 +140,6 @@ reply dispatch(const command_spec& spec, database& db,
       total += run_on_value(spec, db, {line[0], line[i]}).number;
     return reply::integer(total);
   }
-  if (spec.on_part != nullptr)
-    if (auto result = run_on_part(spec, db, line))
-      return std::move(*result);
   return spec.of && *spec.of != value_kind::string
            ? run_on_collection(spec, db, line)
            : run_on_value(spec, db, line);
@@ -224,7 +213,7 @@ reply parse_timeout(std::string_view text, uint64_t& timeout_ms) {
 reply mget(database& db, const command_line& line) {
   reply_items values{db.sink, reply::kind::array, line.size() - 1};
   for (size_t i = 1; i < line.size(); ++i) {
-    auto head = db.find(line[i]);
+    auto head = find_with_value(db, line[i]);
     auto is_string = head && head->kind == value_kind::string
                      && hold_element(db, head->value.size());
     values.add_optional(is_string ? std::optional<std::string_view>{head->value}
@@ -269,6 +258,8 @@ reply copy(database& db, const command_line& line) {
   if (!source || (line.size() == 3 && db.find(line[2])))
     return reply::integer(0);
   if (source->kind == value_kind::string) {
+    if (source->has_pieces())
+      source->value = string_pieces{db, *source}.read(0, source->size);
     db.store_string(line[2], source->value, source->expires_at_ms);
     return reply::integer(1);
   }
@@ -299,7 +290,10 @@ reply object(database& db, const command_line& line) {
   if (head->kind != value_kind::string && head->size >= sampled)
     return reply::bulk("hashtable");
   auto state = state_of(head);
-  if (!state.is_string)
+  row_string text{db, line[2]};
+  if (state.is_string)
+    state.parts = &text;
+  else
     state.value = pack_collection(db, *head);
   static const auto& encoding = *find_value_command("object|encoding");
   return execute_command(
@@ -371,8 +365,9 @@ reply keys(database& db, const command_line& line) {
   if (glob.exhausted())
     return reply::error(bounded_glob::too_complex);
   std::vector<reply> result;
+  std::string_view value;
   for (auto& key : names)
-    if (db.find(key))
+    if (db.find(key, value))
       result.push_back(reply::bulk(std::move(key)));
   return reply::array(std::move(result));
 }

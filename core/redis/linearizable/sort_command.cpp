@@ -4,6 +4,7 @@
 #include "covey/core/linearizable/rows/collection_parts.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/lists/row_list.hpp"
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
@@ -105,8 +106,8 @@ private:
     }
     if (star + element.size() + suffix.size() > db_.context().limits.key_bytes)
       return {};
-    auto head = db_.find(
-      std::string{pattern.substr(0, star)}.append(element).append(suffix));
+    auto head = find_with_value(
+      db_, std::string{pattern.substr(0, star)}.append(element).append(suffix));
     auto kind = field.empty() ? value_kind::string : value_kind::hash;
     if (!head || head->kind != kind)
       return {};

@@ -1,6 +1,7 @@
 // SMOVE and LCS.
 
 #include "covey/core/linearizable/rows/row_collection.hpp"
+#include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/common_subsequence.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
@@ -82,8 +83,8 @@ reply describe_runs(const std::vector<common_run>& runs,
 }
 
 reply lcs(database& db, const command_line& line) {
-  auto first = db.find(line[1]).value_or(key_head{});
-  auto second = db.find(line[2]).value_or(key_head{});
+  auto first = find_with_value(db, line[1]).value_or(key_head{});
+  auto second = find_with_value(db, line[2]).value_or(key_head{});
   if (first.kind != value_kind::string || second.kind != value_kind::string)
     return reply::error("ERR The specified keys must contain string values");
   lcs_options how;

@@ -59,7 +59,7 @@ std::optional<std::string> comparable_value(const std::string& payload,
     return comparable_stream(packed);
   if (kind_of(packed) == value_kind::hash)
     return comparable_hash(packed, is_held, now_ms);
-  if (hyperloglog::has_header(packed)) {
+  if (hyperloglog::has_header(packed, packed.size())) {
     // A dense sketch stays dense, so merging one gives a single encoding.
     constexpr size_t dense_bytes = 16 + hyperloglog::register_count * 6 / 8;
     std::string dense = "HYLL";

@@ -19,7 +19,7 @@ const auto sparse_header = "HYLL\1\0\0\0\0\0\0\0\0\0\0\x80"s;
 hyperloglog sketch_of(int size) {
   hyperloglog result;
   for (int i = 0; i < size; ++i)
-    result.add(std::to_string(i));
+    result.add(hyperloglog::update_for(std::to_string(i)));
   return result;
 }
 
@@ -37,7 +37,8 @@ CAF_TEST(a sketch is sparse up to 3000 bytes and survives either encoding) {
   for (auto size : {1000, 3000}) {
     auto value = sketch_of(size).encode();
     hyperloglog copy;
-    CAF_REQUIRE(hyperloglog::has_header(value) && copy.merge(value));
+    CAF_REQUIRE(hyperloglog::has_header(value, value.size())
+                && copy.merge(value));
     CAF_CHECK(copy.encode() == value);
   }
 }

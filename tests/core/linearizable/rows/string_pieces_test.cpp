@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.string_pieces
 
+#include "covey/core/redis/hyperloglog.hpp"
 #include "covey/tests/core/linearizable/executor_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -67,6 +68,9 @@ CAF_TEST(pieces give the same replies as whole values) {
       {"bitpos", key, "1"},
       {"bitfield", key, "incrby", "u16", bit, "77"},
       {"getset", key, std::string(random() % 40'000, 'g')},
+      {"set", key, std::string(random() % 12'000, 's'), "keepttl", "get"},
+      {"set", key, text, "ifeq", std::string(5000, 's')},
+      {"getex", key, "px", "70"},
       {"pexpire", key, "60"},
       {"persist", key},
       {"pttl", key},
@@ -89,6 +93,7 @@ CAF_TEST(pieces give the same replies as whole values) {
   }
   CAF_CHECK_GREATER(most_rows, 20U);
   call({"del", "0", "1", "2"});
+  commit();
   finish_chores();
   CAF_CHECK_EQUAL(stored.count("d") + stored.count("g"), 0U);
 }
@@ -137,6 +142,137 @@ CAF_TEST(a full disk refuses to fill the holes of a string) {
   CAF_CHECK(call({"setbit", "k", "7", "1"}).is_error());
   CAF_CHECK_EQUAL(call({"setbit", "k", "800000", "0"}).number, 1);
   CAF_CHECK_EQUAL(call({"del", "k"}).number, 1);
+}
+
+CAF_TEST(commands on the key of a large value neither read nor log the value) {
+  std::string value(1'000'000, 'x');
+  call({"set", "k", value});
+  call({"hset", "h", "field", value});
+  commit();
+  context.limits.bytes_read = 10'000;
+  for (const auto& command :
+       std::vector<line>{{"exists", "k"},
+                         {"type", "k"},
+                         {"ttl", "k"},
+                         {"strlen", "k"},
+                         {"getrange", "k", "500", "599"},
+                         {"expire", "k", "90"},
+                         {"persist", "k"},
+                         {"setnx", "k", "v"},
+                         {"bitpos", "k", "1"},
+                         {"bitfield", "k", "incrby", "u8", "80000", "1"},
+                         {"rename", "k", "other"},
+                         {"del", "other"},
+                         {"hexists", "h", "field"},
+                         {"hstrlen", "h", "field"},
+                         {"hsetnx", "h", "field", "v"},
+                         {"hkeys", "h"},
+                         {"hdel", "h", "field"}}) {
+    CAF_CHECK_EQUAL(command[0] + (call(command).is_error() ? " fails" : ""),
+                    command[0]);
+    CAF_CHECK_LESS(commit().size(), 12'000U);
+  }
+  finish_chores();
+  CAF_CHECK_EQUAL(stored.count("d"), 0U);
+}
+
+CAF_TEST(bit counts and searches agree with a walk over the bits) {
+  std::mt19937_64 random{2};
+  std::string value(80'000, '\0');
+  std::fill_n(value.begin() + 9000, 66'000, '\xff');
+  for (int i = 0; i < 40; ++i)
+    value[random() % value.size()] = static_cast<char>(random());
+  call({"set", "k", value});
+  auto bit_at = [&value](uint64_t i) {
+    return static_cast<uint8_t>(value[i / 8]) >> (7 - i % 8) & 1;
+  };
+  for (int i = 0; i < 40; ++i) {
+    auto first = random() % (8 * value.size());
+    auto last = first + random() % (i % 2 == 0 ? 12 : 8 * value.size());
+    int64_t ones = 0;
+    std::array<int64_t, 2> found{-1, -1};
+    for (auto bit = std::min(last + 1, 8 * value.size()); bit-- > first;) {
+      ones += bit_at(bit);
+      found.at(static_cast<size_t>(bit_at(bit))) = static_cast<int64_t>(bit);
+    }
+    auto from = std::to_string(first);
+    auto to = std::to_string(last);
+    CAF_CHECK_EQUAL(call({"bitcount", "k", from, to, "bit"}).number, ones);
+    CAF_CHECK_EQUAL(call({"bitpos", "k", "0", from, to, "bit"}).number,
+                    found[0]);
+    CAF_CHECK_EQUAL(call({"bitpos", "k", "1", from, to, "bit"}).number,
+                    found[1]);
+  }
+}
+
+CAF_TEST(a sketch that is edited in place equals one that is unpacked) {
+  hyperloglog model;
+  for (int i = 0; i < 1500; ++i) {
+    line command{"pfadd", "k"};
+    auto changes = false;
+    for (int k = 0; k < (i % 100 == 99 ? 100 : 1 + i % 3); ++k) {
+      command.push_back(std::to_string(i * (k + 1)));
+      changes = model.add(hyperloglog::update_for(command.back())) || changes;
+    }
+    CAF_REQUIRE_EQUAL(call(command).number, changes ? 1 : 0);
+    if (i % 50 != 49)
+      continue;
+    CAF_REQUIRE(call({"get", "k"}).text == model.encode());
+    CAF_REQUIRE_EQUAL(call({"pfcount", "k"}).number, model.count());
+  }
+  CAF_CHECK_EQUAL(call({"strlen", "k"}).number, 12'304);
+}
+
+CAF_TEST(large fields give the same replies as a whole hash) {
+  std::mt19937_64 random{3};
+  value_state model;
+  for (int i = 0; i < 1500; ++i) {
+    auto field = std::to_string(random() % 4);
+    std::string value(random() % 2 * (random() % 40'000),
+                      static_cast<char>(random() % 3));
+    const std::vector<line> choices{{"hset", "h", field, value},
+                                    {"hsetnx", "h", field, value},
+                                    {"hdel", "h", field},
+                                    {"hget", "h", field},
+                                    {"hstrlen", "h", field},
+                                    {"hgetall", "h"},
+                                    {"hkeys", "h"},
+                                    {"hscan", "h", "0"}};
+    const auto& command = choices[random() % choices.size()];
+    auto expected = test::call_on_value(command, model, {context.now_ms});
+    CAF_REQUIRE(encode(call(command)) == encode(expected));
+    if (random() % 10 != 0)
+      continue;
+    commit();
+    finish_chores();
+    // Backups read a collection in the same way.
+    CAF_REQUIRE(!model.value || scanned_value(0) == *model.value);
+  }
+  call({"hdel", "h", "0", "1", "2", "3"});
+  commit();
+  finish_chores();
+  CAF_CHECK_EQUAL(stored.count("d"), 0U);
+}
+
+CAF_TEST(a large field keeps its expiry and its value under a pin) {
+  std::string value(50'000, 'x');
+  call({"hset", "h", "large", value, "small", "v"});
+  run(pin_request{5});
+  auto before = scanned_value(0);
+  call({"hset", "h", "large", std::string(30'000, 'y')});
+  call({"hpexpire", "h", "10", "fields", "1", "large"});
+  CAF_CHECK_EQUAL(call({"hstrlen", "h", "large"}).number, 30'000);
+  CAF_CHECK(call({"hget", "h", "large"}).text == std::string(30'000, 'y'));
+  context.now_ms += 10;
+  CAF_CHECK_EQUAL(call({"hexists", "h", "large"}).number, 0);
+  CAF_CHECK(scanned_value(5) == before);
+}
+
+CAF_TEST(a field stays whole until the upgrade is finished) {
+  context.features = {};
+  call({"hset", "h", "field", std::string(50'000, 'x')});
+  commit();
+  CAF_CHECK_EQUAL(stored.count("d"), 2U);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
