@@ -1,6 +1,7 @@
 // What the configuration of a node means for its actors.
 
 #include "covey/actors/cache/node_cache.hpp"
+#include "covey/core/values/value_limits.hpp"
 #include "covey/runtime/config/config.hpp"
 #include "covey/runtime/wiring.hpp"
 
@@ -65,8 +66,10 @@ core::scaling_policy policy_of(const autoscale_section& x) {
 
 /// A raised limit for Redis replies applies up to 64 MB.
 size_t largest_result(const limits_section& x) {
-  return std::clamp<size_t>(2 * (x.client_answer_mb << 20),
-                            core::operation_limits{}.bytes_returned, 64 << 20);
+  return core::with_room_for_value(
+    std::clamp<size_t>(2 * (x.client_answer_mb << 20),
+                       core::operation_limits{}.bytes_returned, 64 << 20),
+    x.value_bytes);
 }
 
 /// Of each shard.
@@ -84,11 +87,12 @@ size_t rows_per_tick(uint64_t rows_per_s, caf::timespan period,
 void store_cluster_limits(const limits_section& limits,
                           const wiring_options& out) {
   const auto& partitions = out.partitions.partitions.replicas;
+  auto whole_bytes = core::whole_value_limit(limits.value_bytes);
   out.shard.max_siblings.store(limits.siblings);
-  out.shard.max_value_bytes.store(limits.value_bytes);
+  out.shard.max_value_bytes.store(whole_bytes);
   out.shard.max_record_bytes.store(limits.record_bytes);
-  out.coordinator.max_value_bytes.store(limits.value_bytes);
-  out.cache->settings().max_value_bytes.store(limits.value_bytes);
+  out.coordinator.max_value_bytes.store(whole_bytes);
+  out.cache->settings().max_value_bytes.store(whole_bytes);
   partitions.key_bytes.store(limits.key_bytes);
   partitions.value_bytes.store(limits.value_bytes);
   partitions.bytes_returned.store(largest_result(limits));

@@ -9,6 +9,7 @@
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/usage/quota_rules.hpp"
+#include "covey/core/values/value_limits.hpp"
 #include "covey/messages/client_rules.hpp"
 
 #include <algorithm>
@@ -179,10 +180,12 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
   }
   // The leader checks each key and value, and splits a hash or set into rows.
   if (needs_leader || (ks.is_linearizable() && !op.is<client_read>())) {
-    if (op.size() <= config_.max_transaction_bytes)
+    auto limit = core::with_room_for_value(config_.max_transaction_bytes,
+                                           config_.max_value_bytes);
+    if (op.size() <= limit)
       return needs_leader || !op.key.empty() ? errc::none : errc::empty_key;
     text = "the request was not applied because it is too large: "
-           + size_and_limit(op.size(), config_.max_transaction_bytes);
+           + size_and_limit(op.size(), limit);
     return errc::value_too_large;
   }
   if (!op.is<page_read>() && op.key.empty())
@@ -209,20 +212,23 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     return errc::value_too_large;
   }
   // A restored record includes siblings, and a command may carry two values.
-  size_t limit = config_.max_value_bytes;
+  auto limit = core::whole_value_limit(config_.max_value_bytes);
   // A mergeable set or hash may be as large as a record; the shard checks it.
   if (op.is<client_restore>()
       || (ks.is_mergeable() && op.is<client_put>()
           && core::kind_of(op.payload()) != core::value_kind::string))
     limit += config_.max_record_bytes + max_context_bytes;
   else if (op.is<client_mutate>())
-    limit += config_.max_value_bytes + max_context_bytes;
+    limit += limit + max_context_bytes;
   if (payload_bytes > limit && op.is<client_restore>()
       && may_have_merged(op.payload(), ks)
       && !is_planted(config_.planted, planted_bug::limit_restores))
     limit = std::max<size_t>(limit, config_.max_bytes);
   if (payload_bytes > limit) {
-    text = size_and_limit(payload_bytes, limit);
+    text = size_and_limit(payload_bytes, limit)
+           + (config_.max_value_bytes > core::highest_whole_value_bytes
+                ? " unless the keyspace is linearizable"
+                : " (limits.value-bytes)");
     return errc::value_too_large;
   }
   if (op.context().size() > max_context_bytes) {

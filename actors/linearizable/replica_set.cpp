@@ -4,6 +4,7 @@
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/cluster/ring/key_limits.hpp"
 #include "covey/core/cluster/ring/stale_reads.hpp"
+#include "covey/core/values/value_limits.hpp"
 
 namespace covey {
 
@@ -69,6 +70,8 @@ core::host_context context_of(const core::placed_keyspace& ks,
   result.limits = options.limits;
   result.limits.key_bytes = core::key_limit(options.key_bytes, ks);
   result.limits.value_bytes = options.value_bytes;
+  result.limits.bytes_written = core::with_room_for_value(
+    result.limits.bytes_written, result.limits.value_bytes);
   result.limits.bytes_returned = options.bytes_returned;
   // An element is held twice: as it was read, and in the result.
   result.limits.bytes_held

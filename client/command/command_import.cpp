@@ -27,7 +27,8 @@ namespace covey::client {
 
 namespace {
 
-constexpr size_t max_line_bytes = 64 << 20;
+/// The largest value fits in Base64.
+constexpr size_t max_line_bytes = 192 << 20;
 constexpr size_t max_line_numbers = 5;
 constexpr size_t max_unknown_names = 10;
 constexpr int poll_ms = 200;
@@ -174,7 +175,7 @@ void import_run::take_line(std::string_view line) {
                   });
   if (splitter_->bytes() > max_line_bytes)
     broken_ = "the record that ends after line " + std::to_string(line_number_)
-              + " is longer than 64 MiB";
+              + " is longer than 192 MiB";
 }
 
 std::string import_run::policy_refusal(const record_fields& x) {
@@ -246,7 +247,7 @@ void import_run::read_all(std::string_view head) {
     if (got == line_reader::event::line) {
       take_line(line);
     } else if (got == line_reader::event::too_long) {
-      reject("longer than 64 MiB", {});
+      reject("longer than 192 MiB", {});
     } else if (got == line_reader::event::unreadable) {
       broken_ = "cannot read '" + opts_.file + "': " + reader.why_unreadable();
     } else if (got == line_reader::event::failed) {

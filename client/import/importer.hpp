@@ -56,8 +56,6 @@ std::string refusal_line(const std::string& key, const result& answer);
 /// How many keys are named for each kind of error in their own data.
 inline constexpr uint64_t max_named_keys = 10;
 
-/// The highest `limits.value-bytes`. Nodes apply their own limit to the rest.
-inline constexpr size_t highest_value_limit = 16 << 20;
 inline constexpr const char* too_large_for_leaderless
   = "only a linearizable keyspace can hold a hash or set of this size";
 

@@ -107,7 +107,7 @@ void record_loader::take_part(std::string record) {
   }
   open_.bytes += record.size();
   open_.records.push_back(std::move(record));
-  if (open_.bytes > highest_value_limit)
+  if (open_.bytes > core::highest_whole_value_bytes)
     writer_.refuse(errc::value_too_large, too_large_for_leaderless);
 }
 

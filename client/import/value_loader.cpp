@@ -50,10 +50,14 @@ void value_loader::add(const core::rdb::file_key& key,
 void value_loader::join(core::rdb::value_part& part) {
   if (writer_.ok() && !open_->joined.add(part))
     writer_.refuse(errc::bad_message, "the file has one of its elements twice");
-  if (open_->joined.bytes() + open_->joined.items() > highest_value_limit)
+  auto bytes = open_->joined.bytes() + open_->joined.items();
+  if (bytes > core::highest_value_bytes + 1)
     writer_.refuse(errc::value_too_large,
-                   is_linearizable_ || part.kind == core::value_kind::string
-                     ? "it is above the highest limits.value-bytes, 16 MB"
+                   "it is above the highest limits.value-bytes, 128 MB");
+  else if (bytes > core::highest_whole_value_bytes && !is_linearizable_)
+    writer_.refuse(errc::value_too_large,
+                   part.kind == core::value_kind::string
+                     ? "only a linearizable keyspace can hold more than 16 MB"
                      : too_large_for_leaderless);
 }
 
@@ -74,9 +78,11 @@ void value_loader::restore(core::value_kind kind,
   if (writer_.ok() && !key.origin && writer_.remove().ok())
     key.origin = kv_.new_request_id();
   auto value = core::encode_items(items, kind);
-  if (value.size() > highest_value_limit + core::rdb::part_builder::max_bytes)
-    writer_.refuse(errc::value_too_large,
-                   "an element is above the highest limits.value-bytes, 16 MB");
+  if (value.size()
+      > core::highest_value_bytes + core::rdb::part_builder::max_bytes)
+    writer_.refuse(
+      errc::value_too_large,
+      "an element is above the highest limits.value-bytes, 128 MB");
   writer_.write_part(part_record(value, key.expires_at_ms, key.origin));
 }
 

@@ -56,7 +56,7 @@ struct router_config {
   std::chrono::milliseconds begins_within{2000};
   /// Calls that wait for credit or for a connection; more are `overloaded`.
   size_t max_waiting = 16'384;
-  size_t max_waiting_bytes = 64 << 20;
+  size_t max_waiting_bytes = 160 << 20;
   size_t max_burst_bytes = 256 << 10;
 };
 

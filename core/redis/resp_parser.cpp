@@ -195,7 +195,8 @@ bool resp_parser::check_large_argument() {
   auto limit = next_argument_limit(arguments, count_, limits_.argument_bytes);
   if (size > limit) {
     error = "ERR an argument is too large: " + std::to_string(size)
-            + " bytes, the limit is " + std::to_string(limit);
+            + " bytes, the limit is " + std::to_string(limit)
+            + " (limits.value-bytes)";
     skipped_ = size + 2;
     size_ = -1;
   }

@@ -4,6 +4,7 @@
 #include "covey/actors/node/clients/audience_slot.hpp"
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/redis/resp_writer.hpp"
+#include "covey/core/values/value_limits.hpp"
 #include "covey/messages/bus_lifecycle.hpp"
 
 namespace covey::runtime {
@@ -123,6 +124,8 @@ redis_gateway_state::open_session(new_client accepted) {
     return nullptr;
   core::resp_parser::limits limits;
   limits.argument_bytes = config().max_value_bytes;
+  limits.command_bytes
+    = core::with_room_for_value(limits.command_bytes, limits.argument_bytes);
   return port_->open_session(std::move(client), limits,
                              std::move(accepted.on_output));
 }

@@ -8,6 +8,7 @@
 #include "covey/actors/redis/base/redis_host.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/resp_parser.hpp"
+#include "covey/core/values/value_limits.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
@@ -85,7 +86,8 @@ public:
     return random_();
   }
   size_t most_answer_bytes() const override {
-    return 2 * config_->client_answer_bytes;
+    return core::with_room_for_value(2 * config_->client_answer_bytes,
+                                     config_->max_value_bytes);
   }
   size_t max_key_bytes() const override {
     return config_->max_key_bytes;

@@ -19,7 +19,7 @@ using byte_source = std::function<std::string_view()>;
 class input {
 public:
   /// Twice the highest `limits.value-bytes`, since a listpack is one string.
-  static constexpr size_t max_string_bytes = 32 << 20;
+  static constexpr size_t max_string_bytes = 128 << 20;
 
   /// Once strings of `budget_bytes` in total are read, all others are skipped.
   explicit input(byte_source source, uint64_t budget_bytes = UINT64_MAX)

@@ -83,11 +83,12 @@ CAF_TEST(an argument that is too large costs its command alone) {
   auto text = "*3\r\n$3\r\nSET\r\n$1001\r\n" + std::string(1001, '\n')
               + "\r\n$1\r\na\r\nPING\r\n*1\r\n$2000\r\n"
               + std::string(2000, '*') + "\r\nPING\r\n";
-  std::vector<arguments> expected{
-    {"ERR an argument is too large: 1001 bytes, the limit is 1000"},
-    {"PING"},
-    {"ERR an argument is too large: 2000 bytes, the limit is 1000"},
-    {"PING"}};
+  std::vector<arguments> expected{{"ERR an argument is too large: 1001 bytes, "
+                                   "the limit is 1000 (limits.value-bytes)"},
+                                  {"PING"},
+                                  {"ERR an argument is too large: 2000 bytes, "
+                                   "the limit is 1000 (limits.value-bytes)"},
+                                  {"PING"}};
   for (size_t size : {1, 7, 500, 5000})
     CAF_CHECK(parse(text, size) == expected);
 }
