@@ -97,6 +97,12 @@ void append_bulk(std::string_view text, std::string& out) {
   writer.bytes(text);
 }
 
+void append_bulk_header(size_t size, std::string& out) {
+  byte_writer writer{out};
+  writer.u8(static_cast<uint8_t>(reply::kind::bulk));
+  writer.varint(size);
+}
+
 void append_array_header(size_t count, std::string& out) {
   byte_writer writer{out};
   writer.u8(static_cast<uint8_t>(reply::kind::array));

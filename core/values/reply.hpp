@@ -125,6 +125,8 @@ void append_encoded(const reply& x, std::string& out);
 /// Encodes `reply::failure(x)` with its code. Release 0.4 cannot decode that.
 void append_failure(const request_failure& x, std::string& out);
 void append_bulk(std::string_view text, std::string& out);
+/// So many bytes must follow.
+void append_bulk_header(size_t size, std::string& out);
 /// The encoded items must follow.
 void append_array_header(size_t count, std::string& out);
 /// The encoding of an array, from the concatenated encodings of its items.

@@ -26,19 +26,28 @@ string_pieces::string_pieces(database& db, const key_head& head)
   : string_pieces(db, db.rows_of(head, piece_tag)) {}
 
 std::string string_pieces::read(uint64_t offset, uint64_t size) {
+  std::string result;
+  append_to(result, offset, size);
+  if (db_.status() != operation_status::ok)
+    result.clear();
+  return result;
+}
+
+void string_pieces::append_to(std::string& out, uint64_t offset,
+                              uint64_t size) {
   const auto& context = db_.context();
   if (size > context.limits.bytes_read)
     db_.count_read(size);
   else if (context.meter != nullptr)
     obey(context.meter->hold(size), db_);
   if (size == 0 || db_.status() != operation_status::ok)
-    return {};
-  std::string result;
-  result.reserve(size);
+    return;
+  auto begin = out.size();
+  out.reserve(begin + size);
   // A sparse string costs its length, not its rows.
   auto add_zeros = [&](uint64_t end) {
-    if (end > result.size() && db_.count_read(end - result.size()))
-      result.resize(end);
+    if (begin + end > out.size() && db_.count_read(begin + end - out.size()))
+      out.resize(begin + end);
   };
   auto add = [&](uint64_t piece, std::string_view bytes) {
     auto start = piece * piece_bytes;
@@ -46,7 +55,7 @@ std::string string_pieces::read(uint64_t offset, uint64_t size) {
       bytes.remove_prefix(std::min<uint64_t>(offset - start, bytes.size()));
     else
       add_zeros(start - offset);
-    result.append(bytes.substr(0, size - result.size()));
+    out.append(bytes.substr(0, begin + size - out.size()));
   };
   auto first = offset / piece_bytes;
   auto end = (offset + size - 1) / piece_bytes + 1;
@@ -60,8 +69,6 @@ std::string string_pieces::read(uint64_t offset, uint64_t size) {
                     return true;
                   });
   add_zeros(size);
-  return db_.status() == operation_status::ok ? std::move(result)
-                                              : std::string{};
 }
 
 void string_pieces::write(uint64_t offset, std::string_view bytes) {

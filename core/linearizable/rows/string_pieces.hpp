@@ -23,6 +23,8 @@ public:
 
   /// The range must lie within the value. Returns nothing after a failure.
   std::string read(uint64_t offset, uint64_t size);
+  /// As `read`, but appends to `out`, and leaves a part there after a failure.
+  void append_to(std::string& out, uint64_t offset, uint64_t size);
   void write(uint64_t offset, std::string_view bytes);
   /// Replaces a value of `old_size` bytes without reading it. The caller has
   /// admitted the new one.

@@ -108,17 +108,22 @@ reply move_key(database& db, const command_line& line, bool replaces) {
   return replaces ? reply::ok() : reply::integer(1);
 }
 
-/// GET, without a copy of the value.
+/// GET, without a copy of the value. `encoded` is the sink's output, if known.
 template <class Sink>
-reply get_string(database& db, std::string_view key, Sink& sink) {
+reply get_string(database& db, std::string_view key, Sink& sink,
+                 std::string* encoded = nullptr) {
   std::string_view value;
   auto head = db.find(key, value);
   if (!head || head->kind != value_kind::string)
     return head ? reply::error(wrong_kind) : reply{};
-  if (head->has_pieces())
-    sink.add_bulk(string_pieces{db, *head}.read(0, head->size));
-  else
+  if (!head->has_pieces()) {
     sink.add_bulk(value);
+  } else if (encoded == nullptr) {
+    sink.add_bulk(string_pieces{db, *head}.read(0, head->size));
+  } else {
+    append_bulk_header(head->size, *encoded);
+    string_pieces{db, *head}.append_to(*encoded, 0, head->size);
+  }
   return written_reply();
 }
 
@@ -180,7 +185,7 @@ void append_result(const command_spec& spec, database& db,
   encoding_sink sink{out};
   if (spec.has(command_flag::plain_get) && line.size() == 2) {
     db.reads() = {};
-    if (auto result = get_string(db, line[1], sink); !is_written(result))
+    if (auto result = get_string(db, line[1], sink, &out); !is_written(result))
       sink.add(result);
     return;
   }
