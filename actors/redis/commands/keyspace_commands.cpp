@@ -66,7 +66,7 @@ struct walk {
   /// All keys are in slot 0, so SCAN returns all that match at once.
   bool is_ordered = false;
   bool is_cache = false;
-  bool has_functions = has_leaders(host, keyspace.scope().keyspace);
+  bool has_partitions = has_leaders(host, keyspace.scope().keyspace);
   /// A slot, or a packed `core::cache_cursor`. It is 0 again at the end.
   uint64_t cursor = 0;
   /// It may stop within a slot.
@@ -104,7 +104,7 @@ struct walk {
   /// Returns whether the key matches.
   bool add(std::string_view stored, core::value_kind type,
            core::bounded_glob& glob) {
-    auto name = has_functions ? core::public_name(stored) : stored;
+    auto name = has_partitions ? core::public_name(stored) : stored;
     auto key = name.value_or(stored);
     if (!name || !glob.matches(pattern, key)
         || (slots && !slots->test(slot_of(key)))
@@ -182,7 +182,7 @@ void go_on(const std::shared_ptr<walk>& x) {
       return;
     }
     if (const auto* ks = x->keyspace.keyspace();
-        ks != nullptr && ks->is_linearizable() && !x->is_ordered
+        ks != nullptr && x->has_partitions && !x->is_ordered
         && a.next_slot < core::range_around(*ks, x->page.slot).end)
       x->examined_keys -= std::min<size_t>(x->examined_keys,
                                            x->page.max_bytes / bytes_per_key);
