@@ -149,6 +149,14 @@ bool feed_page_to_wire(std::string_view encoded, wire::FeedPage& out) {
   });
 }
 
+core::key_step::kind read_step_kind(wire::Transaction::Step::Kind x) {
+  using wire_step = wire::Transaction::Step;
+  using kind = core::key_step::kind;
+  if (x == wire_step::LOAD || x == wire_step::RESTORE)
+    return x == wire_step::LOAD ? kind::load : kind::restore;
+  return static_cast<kind>(x > 0 && x <= wire_step::INCREMENT ? x : 0);
+}
+
 /// Takes the keys and values out of `in`. The leader refuses unknown kinds.
 core::transaction read_transaction(wire::Transaction& in) {
   constexpr uint64_t max_ttl_ms = core::max_default_ttl_s * 1000;
@@ -161,9 +169,8 @@ core::transaction read_transaction(wire::Transaction& in) {
                               std::move(*x.mutable_value())});
   for (auto& x : *in.mutable_steps())
     out.steps.push_back(
-      {static_cast<core::key_step::kind>(std::clamp<int>(x.kind(), 0, 0xff)),
-       std::move(*x.mutable_key()), std::move(*x.mutable_value()),
-       std::min(x.ttl_ms(), max_ttl_ms),
+      {read_step_kind(x.kind()), std::move(*x.mutable_key()),
+       std::move(*x.mutable_value()), std::min(x.ttl_ms(), max_ttl_ms),
        std::min<uint64_t>(x.expires_at_ms(), INT64_MAX), x.amount()});
   return out;
 }
