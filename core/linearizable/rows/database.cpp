@@ -333,7 +333,9 @@ void database::store_string(std::string_view key, std::string_view value,
   admit_value(value.size());
   key_head head;
   head.expires_at_ms = expires_at_ms;
-  if (value.size() > string_pieces::piece_bytes)
+  // Release 0.6.0 reads the functions only from the head.
+  if (value.size() > string_pieces::piece_bytes
+      && stored_name(*this, key) != private_key)
     value = place_string(*this, head, value, old);
   store(key, head, value, old);
 }

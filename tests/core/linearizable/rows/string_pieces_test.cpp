@@ -268,6 +268,14 @@ CAF_TEST(a large field keeps its expiry and its value under a pin) {
   CAF_CHECK(scanned_value(5) == before);
 }
 
+CAF_TEST(
+  restored functions stay in the head where the last release reads them) {
+  run(restore_request{
+    std::string{private_key}, std::string(6000, 'f'), 0, false, {}});
+  commit();
+  CAF_CHECK_EQUAL(stored.count("d"), 1U);
+}
+
 CAF_TEST(a field stays whole until the upgrade is finished) {
   context.features = {};
   call({"hset", "h", "field", std::string(50'000, 'x')});
