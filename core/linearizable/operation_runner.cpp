@@ -80,7 +80,8 @@ size_t take_events(database& db, const command_list& x, operation_events& out) {
   }
   if (x.mode == command_mode::blocking) {
     db.notes().waiters.leave(waiter_of(x));
-    if (!db.notes().takes.empty()
+    if (const auto& takes = db.notes().takes;
+        !takes.empty() && db.notes().waiters.length(takes.front().line) > 0
         && db.context().features.has(feature::served_queues))
       out.served = call_next_waiters(db, waiter_of(x).member, out);
   }
