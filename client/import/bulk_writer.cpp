@@ -1,6 +1,7 @@
 #include "covey/client/import/bulk_writer.hpp"
 
 #include "covey/client/common/keyspace_status.hpp"
+#include "covey/core/cluster/ring/key_span.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 
 #include <algorithm>
@@ -54,7 +55,10 @@ uint32_t bulk_writer::partition_of(std::string_view key) const {
 }
 
 bool bulk_writer::add(const entry& x, callback done) {
-  if (max_keys_ < 2 || x.value.size() > max_bulk_value_bytes || !is_ready())
+  // DynamoDB's catalog recognizes a restore by the different versions of its
+  // keys, and the keys of one request share a version.
+  if (max_keys_ < 2 || x.value.size() > max_bulk_value_bytes
+      || x.key.rfind(core::catalog_group, 0) == 0 || !is_ready())
     return false;
   if (open_keys_++ == 0)
     opened_ = clock::now();
