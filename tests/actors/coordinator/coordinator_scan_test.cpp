@@ -174,8 +174,8 @@ CAF_TEST(a page with room reads further ranges at once until one is partial) {
   for (; client.answers.empty() && rounds < 100; ++rounds) {
     std::vector<std::pair<core::member_index, replica_op>> reads;
     for (auto m : asked_members())
-      while (asked(m) > 0)
-        reads.emplace_back(m, take(m));
+      for (auto& op : std::exchange(homes[m]->ops, {}))
+        reads.emplace_back(m, std::move(op));
     for (const auto& [m, op] : reads) {
       auto is_partial = op.slot >= partial_from;
       if (is_partial)
