@@ -75,6 +75,7 @@ reply incrbyfloat(const command_call& x) {
   // Of all commands this one looks at the value before its argument.
   if (x.state.value && x.state.kind() != value_kind::string)
     return reply::error(wrong_kind);
+  x.state.load();
   auto now = x.state.value ? to_real(*x.state.value) : 0.0L;
   auto by = to_real(x.arguments[2]);
   if (!now || !by)

@@ -74,7 +74,7 @@ CAF_TEST(pieces give the same replies as whole values) {
       {"pexpire", key, "60"},
       {"persist", key},
       {"pttl", key},
-      {"incr", key},
+      {random() % 2 == 0 ? "incrby" : "incrbyfloat", key, "2"},
       {random() % 2 == 0 ? "del" : "type", key},
       {"sadd", key, "member"}};
     const auto& command = choices[random() % choices.size()];
