@@ -91,7 +91,7 @@ class SplitCase(FeedCase):
     def fill(self, client: Any, megabytes: int) -> None:
         with client.pipeline(transaction=False) as pipe:
             for i in range(megabytes * 100):
-                pipe.set(f"filler{i}", bytes(10_000))
+                pipe.set(f"filler{i}", b"x" * 10_000)
             pipe.execute()
 
     def in_background(self, work: Callable[[], object]) -> Callable[[], None]:

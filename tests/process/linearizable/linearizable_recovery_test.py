@@ -72,7 +72,7 @@ class RecoveryTest(CounterTest):
         cluster[behind].kill()
         # More than the 128 MB of entries that a node retains.
         for _ in range(140):
-            self.succeed("put", "large", "-", via=leader, stdin=bytes(1 << 20))
+            self.succeed("put", "large", "-", via=leader, stdin=b"x" * (1 << 20))
         self.succeed("put", "large", "small", via=leader)
         cluster[behind].start()
         self.wait_until_healthy(leader)

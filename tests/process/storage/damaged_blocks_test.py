@@ -23,6 +23,11 @@ def wrong_cold_keys(port, database=0):
     return {i: str(x)[:200] for i, x in enumerate(replies) if x != cold_value(i)}
 
 
+def block_filling_size(keyspaces):
+    """A linearizable keyspace would store a value above 4 KB in pieces, apart from its key."""
+    return 3900 if keyspaces is LINEARIZABLE else 20000
+
+
 class Load(threading.Thread):
     """Changes and reads strings and one hash, and compares every reply with a model."""
 
@@ -149,7 +154,8 @@ class DamagedBlocksTest(RedisCase):
         """Each value has a block of its own. Returns the cluster, its ports and the values."""
         settings = {"redis.cluster": "false", "storage.shards": 1, "storage.cache-mb": 16}
         cluster, ports = self.start_redis(3, keyspaces, **settings)
-        values = {f"a:{i}": f"<a:{i}>".encode().ljust(20000, b"v") for i in range(count)}
+        size = block_filling_size(keyspaces)
+        values = {f"a:{i}": f"<a:{i}>".encode().ljust(size, b"v") for i in range(count)}
         self.store(cluster, ports, values)
         self.done(cluster.covey("compact"))
         return cluster, ports, values
@@ -196,11 +202,17 @@ class DamagedBlocksTest(RedisCase):
     def check_overlapping_runs(self, keyspaces):
         """One node loses all values of the older run, and the others some of the newer one."""
         cluster, ports, older = self.start_with_large_values(keyspaces, 6)
-        newer = {f"b:{i}": f"<b:{i}>".encode().ljust(20000, b"v") for i in range(8)}
+        size = block_filling_size(keyspaces)
+        newer = {f"b:{i}": f"<b:{i}>".encode().ljust(size, b"v") for i in range(8)}
         self.store(cluster, ports, newer)
         # Few keys, so that the filters have no false positives.
-        filler = {f"c:{i}": bytes(500000) for i in range(12)}
-        self.store(cluster, ports, filler)
+        if keyspaces is LINEARIZABLE:
+            # An element of a list takes one row, whatever its size.
+            filler = {}
+            run_all(ports["n1"], (["RPUSH", f"c:{i}", bytes(500000)] for i in range(12)))
+        else:
+            filler = {f"c:{i}": bytes(500000) for i in range(12)}
+            self.store(cluster, ports, filler)
         wait_until(
             lambda: all(sorted_runs.find_in_files(x, b"<b:7>", "run.*") for x in cluster),
             WAIT_SECONDS,

@@ -146,7 +146,8 @@ class DamagedTransfersTest(TransactionCase):
 
         def find() -> Any:
             # The repair of a photo also returns the others of its block to the memtable.
-            if not (found := sorted_runs.find_in_files(node, photo(name), "run.*")):
+            # The Redis port stores a photo in pieces of 4 KB.
+            if not (found := sorted_runs.find_in_files(node, photo(name)[:4000], "run.*")):
                 self.compact()
             return found
 
