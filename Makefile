@@ -284,10 +284,11 @@ bench: setup-all configure ## Benchmark a new three-node cluster (see bench/READ
 	@bench/cluster.py
 
 .PHONY: performance
-performance: setup-all configure ## Measure and write the figures of docs/reference/performance.md [SMOKE=1 only checks]
+performance: setup-all configure ## Measure and write the figures of docs/reference/performance.md (needs micromamba) [SMOKE=1 only checks]
 	@scripts/setup-debian.sh peers
 	@test -x build/dynalite/node_modules/.bin/dynalite || \
 	  npm install --prefix build/dynalite --no-audit --no-fund --ignore-scripts dynalite@4.0.0
+	@test -x build/redis-servers/valkey/bin/valkey-benchmark || $(MAKE) --no-print-directory redis-servers
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench covey_peer_load covey_counts_shim
 	@bench/performance.py $(if $(SMOKE),--smoke)
 

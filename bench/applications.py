@@ -29,12 +29,13 @@ import statistics
 import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import redis_types
+import queues
 from counted_nodes import SYNC_DELAY_US, CountedNode, require_shim
 from partitions import wait_until_healthy
-from redis_types import VALUE, connect, encode, exchange
+from redis_load import TIMEOUT_SECONDS, VALUE, connect, covey_and_redis, encode, exchange
 from tables import Table, ratio_of_medians
 from tests.harness import apps
 from tests.harness.cluster import Cluster
@@ -46,6 +47,8 @@ from workers import thread_micros
 
 KEYSPACES = {"default": {"policy": "linearizable"}}
 CALLERS = 50
+# The connections that send ZADD to each node.
+CONNECTIONS = 17, 17, 16
 SYNC_MS, READ_KEYS = 10, 1000
 REQUESTS_PER_SECOND, OPEN_LOOP_CONNECTIONS = 2000, 128
 # The hot keys and the cache, as shares of the stored data.
@@ -77,7 +80,7 @@ def take_turns(rounds: int, *sides: Callable[[int], float]) -> list[list[float]]
 
 def against_redis(rounds: int, rate: Callable[[list[int], int], float]) -> list[list[float]]:
     """`rate` gets three ports of a store, and the number of the round."""
-    with redis_types.covey_and_redis() as servers:
+    with covey_and_redis() as servers:
         return take_turns(rounds, *(functools.partial(rate, x) for x in servers))
 
 
@@ -88,7 +91,7 @@ def blocks(asked: argparse.Namespace) -> list[Row]:
     def rate(ports: list[int], number: int) -> float:
         command = ["node", script, ports[number % len(ports)], CALLERS, asked.seconds]
         return float(subprocess.check_output(list(map(str, command)), env=environment,
-                                             timeout=redis_types.TIMEOUT_SECONDS))
+                                             timeout=TIMEOUT_SECONDS))
 
     name = f"MULTI blocks/s from {CALLERS} callers on one ioredis connection, against Redis"
     return [Row(name, against_redis(asked.rounds, rate), 0, "At least 0.5")]
@@ -100,16 +103,29 @@ def bullmq(asked: argparse.Namespace) -> list[Row]:
     def rate(ports: list[int], _: int) -> float:
         with connect(ports[0]) as link:
             exchange(link, encode(["FLUSHDB"]))
-        return redis_types.queue_rates(redis_types.QUEUES["BullMQ"], ports, options)[1]
+        return queues.queue_rates(queues.QUEUES["BullMQ"], ports, options)[1]
 
     rounds = against_redis(asked.rounds, rate)
     return [Row("BullMQ jobs run per second, against Redis", rounds, 0, "At least 0.55")]
 
 
+def throughput(ports: list[int], command: str, requests: int) -> float:
+    def run(port: int, connections: int) -> None:
+        options = ["-h", "127.0.0.1", "-p", port, "-c", connections, "-n", requests // len(ports)]
+        line = ["redis-benchmark", *map(str, options), "-r", "1000000", "--csv", *command.split()]
+        done = subprocess.run(line, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise SystemExit(f"applications: redis-benchmark failed: {done.stderr}")
+
+    start = time.perf_counter()
+    with ThreadPoolExecutor(len(ports)) as threads:
+        list(threads.map(run, ports, CONNECTIONS))
+    return requests / (time.perf_counter() - start)
+
+
 def zadd(asked: argparse.Namespace) -> list[Row]:
-    command = next(x for x in redis_types.COMMANDS if x.startswith("ZADD"))
-    rounds = against_redis(
-        asked.rounds, lambda ports, _: redis_types.throughput(ports, command, asked.requests))
+    command = "ZADD zset __rand_int__ member:__rand_int__"
+    rounds = against_redis(asked.rounds, lambda x, _: throughput(x, command, asked.requests))
     return [Row("ZADD/s, against Redis", rounds, 0, "At least 0.45")]
 
 
@@ -140,7 +156,7 @@ def read_p50_ms(port: int, seconds: float, has_writes: bool) -> float:
 
         def await_idle(connections: int) -> None:
             while len(idle) < connections:
-                if not receive(redis_types.TIMEOUT_SECONDS):
+                if not receive(TIMEOUT_SECONDS):
                     raise SystemExit("applications: a node does not reply")
 
         began = time.perf_counter()

@@ -24,21 +24,28 @@ import feed
 import leaderless
 import partitions
 import peers
-import redis_types
+import queues
+import redis_load
+import replicated
 import throughput
 import transactions
+import width
+import width_cases
 import workers
 from compare import COUNTER_CELL, GETS, PIPELINED_PUTS, PUTS, Cell, Variant
 from counted_nodes import SHIM
 from tables import Table, ratio_of_medians
 from tests.harness.cluster import BIN
-from tests.harness.programs import ROOT
+from tests.harness.redis_servers import VALKEY
+from width import DYNALITE
+from width_meter import QUICK, THOROUGH
 
-DYNALITE = ROOT / "build/dynalite/node_modules/.bin/dynalite"
 KEYS = 100_000
 VALUE_BYTES = 100
 # Long enough for a run to include background work, such as compaction.
 THROUGHPUT_SECONDS = 10
+# The cases of bench/width.py that a smoke run measures: a few of each family.
+WIDTH_SAMPLE = r"(?i) get @v 100B|GetItem.* 1KB|TYPE @v 100B|export, "
 ONE_PUT, ONE_GET = Cell(1, 0), Cell(1, 100)
 CELLS = [PUTS, GETS, ONE_PUT, ONE_GET]
 WORKLOADS = {
@@ -56,7 +63,7 @@ class Scale:
     rounds: int
     # Divides every number of keys, requests and seconds.
     divisor: int
-    # The duration of each run in the comparison with Redis and etcd.
+    # The duration of each run in the comparisons with Redis, etcd and Valkey.
     seconds: int = 1
 
     def of(self, full: int) -> int:
@@ -78,6 +85,7 @@ Rounds = list[dict[str, Any]]
 def missing_programs() -> list[str]:
     programs = ["redis-benchmark", "etcd", "memcached", "memcaslap", "sidekiq", "npm"]
     programs += map(str, [BIN / "covey-bench", BIN / "covey_peer_load", SHIM, DYNALITE])
+    programs += map(str, [VALKEY, replicated.BENCHMARK])
     return [x for x in programs if not shutil.which(x)]
 
 
@@ -91,6 +99,11 @@ def version(program: str) -> str:
 
 def redis_version() -> str:
     return f"Redis {version_in(peers.redis_version_line())}"
+
+
+def dynalite_version() -> str:
+    package = json.loads(DYNALITE.resolve().with_name("package.json").read_text())
+    return f"dynalite {package['version']}"
 
 
 def captioned(table: Table, caption: str) -> Table:
@@ -176,9 +189,8 @@ def dynalite(scale: Scale) -> Tables:
     with dynamodb.covey_cluster(1, asked.keys) as (_, port), dynamodb.dynalite(asked, True) as peer:
         runs = dynamodb_throughput([port, peer], asked)
     dynamodb.exit_if_failed()
-    release = json.loads(DYNALITE.resolve().with_name("package.json").read_text())["version"]
     table = Table(["Request", "covey, requests/s", "dynalite, requests/s", "Ratio"])
-    table.caption = f"dynalite {release}. {scale.medians(f'{asked.seconds} s')}"
+    table.caption = f"{dynalite_version()}. {scale.medians(f'{asked.seconds} s')}"
     for name, pair in zip(("PutItem", "GetItem"), runs):
         table.add(name, *(f"{median(x, 'per_s'):,.0f}" for x in pair), ratio(*pair), samples=pair)
     return {"dynalite": table}
@@ -192,20 +204,36 @@ def memcached(scale: Scale) -> Tables:
     return {"memcached": rates, "hits": cache.hit_rates(asked)}
 
 
-def types_and_queues(scale: Scale) -> Tables:
-    asked = Namespace(rounds=scale.rounds, requests=scale.of(15_000), concurrency=10)
+def replicated_valkey(scale: Scale) -> Tables:
+    asked = Namespace(rounds=scale.rounds, seconds=scale.seconds, keys=scale.of(KEYS))
+    rates, cost = replicated.measure(asked)
+    release = version_in(subprocess.check_output([VALKEY, "--version"], text=True))
+    rates.caption = f"Valkey {release}. {scale.medians(f'{asked.seconds} s')}"
+    return {"valkey": rates, "valkey cost": cost}
+
+
+def command_costs(scale: Scale) -> Tables:
+    pattern, pace = ("", THOROUGH) if scale is FULL else (WIDTH_SAMPLE, QUICK)
+    rows = width.measure(width_cases.select(pattern), pace)
+    # The page has only a summary, so the log keeps the rows.
+    print(width.report(rows))
+    if failed := [f"{x.case.name}: {x.notes}" for x in rows if x.has_failed]:
+        raise RuntimeError("\n".join(["these operations have failed:", *failed]))
+    caption = f"{redis_version()}, {version('memcached')} and {dynalite_version()}. One run."
+    return {"width": captioned(width.summary(rows), caption)}
+
+
+def job_queues(scale: Scale) -> Tables:
     # Fewer jobs could all be done between two looks at the progress.
-    asked.jobs = max(1500, scale.of(10_000))
-    with redis_types.covey_and_redis() as servers:
-        commands = redis_types.measure_commands(servers, asked)
-        queues = redis_types.measure_queues(servers, asked)
-    commands.caption = f"{redis_version()}. {scale.medians(f'{asked.requests:,} requests')}"
-    return {"commands": commands, "queues": captioned(queues, f"One run of {asked.jobs:,} jobs.")}
+    asked = Namespace(jobs=max(1500, scale.of(10_000)), concurrency=10)
+    with redis_load.covey_and_redis() as servers:
+        table = queues.measure_queues(servers, asked)
+    return {"queues": captioned(table, f"One run of {asked.jobs:,} jobs.")}
 
 
 def application_waits(scale: Scale) -> Tables:
     asked = applications.DEFAULTS if scale is FULL else applications.QUICK
-    # The tables of commands and queues have the figures of ZADD and BullMQ.
+    # The tables of command costs and of queues cover ZADD and BullMQ.
     table = applications.measure(["blocks", "reads", "workers", "regions"], asked)
     caption = f"{redis_version()}. Medians of {asked.rounds} rounds."
     return {"applications": captioned(table, caption)}
@@ -268,9 +296,11 @@ THROUGHPUT: dict[str, Measurement] = {
 MEASUREMENTS: dict[str, Measurement] = {
     **THROUGHPUT,
     "redis-and-etcd": redis_and_etcd,
+    "valkey": replicated_valkey,
+    "width": command_costs,
     "dynalite": dynalite,
     "memcached": memcached,
-    "types-and-queues": types_and_queues,
+    "queues": job_queues,
     "applications": application_waits,
     "feed": change_feed,
     "transactions": across_partitions,

@@ -22,7 +22,7 @@ from typing import Any
 
 import checkout  # noqa: F401
 from partitions import wait_until_healthy
-from redis_types import VALUE, connect, encode, exchange, print_header, print_row
+from redis_load import VALUE, connect, encode, exchange
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.resources import memory_mb
 from tests.harness.resp import Connection
@@ -31,6 +31,16 @@ CACHED_KEYS = 100_000
 # redis-benchmark replaces each placeholder with a number of 12 digits.
 KEY = "{__rand_int__}__rand_int__"
 KEYSPACES = {x: {"policy": "linearizable", "replication": 1} for x in ("default", "small")}
+
+
+def print_row(*cells: str) -> None:
+    print("|", " | ".join(cells), "|", flush=True)
+
+
+def print_header(*cells: str) -> None:
+    print()
+    print_row(*cells)
+    print_row(*["---"] * len(cells))
 
 
 def load(port: int, side: int) -> None:

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from typing import Any
 
 import checkout  # noqa: F401
-from redis_types import disk_mb
 from tables import Table
 from tests.harness.cluster import BIN, start_cluster
 from tests.harness.resources import memory_mb
@@ -71,6 +70,12 @@ def failover(loaded: Loaded, seconds: int) -> Table:
     counts = f"{run['operations']:,}", f"{run['error_count']:,}"
     table.add(*counts, f"{p99:.2f}", f"{run['latency_ms']['all']['max']:,.2f}", samples=run)
     return table
+
+
+def disk_mb(node: Any) -> int:
+    # du fails if the engine removes a log file meanwhile, but still prints the total.
+    usage = subprocess.run(["du", "-sm", node.data], capture_output=True, check=False)
+    return int(usage.stdout.split()[0])
 
 
 def sizing(loaded: Loaded, seconds: int) -> Table:

@@ -36,6 +36,10 @@ def partitions(cluster: Any) -> Any:
     return json.loads(status.out)["partitions"] if status.out else []
 
 
+def redis_ports(cluster: Any) -> list[int]:
+    return [node.knobs["redis.port"] for node in cluster]
+
+
 def wait_until_healthy(cluster: Any, count: int) -> None:
     def is_healthy() -> bool:
         return [x["state"] for x in partitions(cluster)] == ["healthy"] * count

@@ -1,4 +1,4 @@
-"""Other stores on this machine, for bench/compare.py: how each is started and stopped.
+"""Other stores on this machine, for the comparisons: how each is started and stopped.
 
 All listen on 127.0.0.1 only, keep their data in a folder that they are given, and end
 with the process that started them.
@@ -59,6 +59,9 @@ class Peer:
     protocol = "redis"
     # That must have a put before it counts, by the command WAIT.
     replicas = 0
+    # The server that `start_redis` runs, and at what growth it rewrites its file; 0 is never.
+    program = redis_program()
+    rewrite_percentage = 0
 
     def __init__(self, home: pathlib.Path, ports: Iterator[int]) -> None:
         self.home = home / self.name
@@ -118,12 +121,12 @@ class Peer:
         folder = self.home / f"redis-{port}"
         folder.mkdir()
         program = folder / "redis-server"
-        program.symlink_to(redis_program())
+        program.symlink_to(self.program)
         self.spawn(
             folder.name,
             *[program, "--port", port, "--bind", "127.0.0.1", "--dir", folder],
             *["--save", "", "--appendonly", "yes", "--appendfsync", "always"],
-            *["--auto-aof-rewrite-percentage", 0, *options],
+            *["--auto-aof-rewrite-percentage", self.rewrite_percentage, *options],
         )
         self.wait_until(lambda: ask_redis(port, "PING").startswith("+PONG"))
         return port

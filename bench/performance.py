@@ -32,6 +32,8 @@ from tests.harness.programs import ROOT
 
 PAGES = "docs/reference/performance.md", "README.md"
 PROGRAMS = "coveyd", "covey", "covey-bench"
+# These measurements run only the first two programs.
+WITHOUT_COVEY_BENCH = {"valkey", "width"}
 # The options of --only. The throughput table can only be measured as a whole.
 SELECTIONS = ["throughput", *(x for x in MEASUREMENTS if x not in THROUGHPUT)]
 # The protocol and policy of the throughput table's rows that the README shows.
@@ -49,8 +51,8 @@ def clean_commit(root: pathlib.Path) -> str:
     return output("git", "-C", root, "rev-parse", "HEAD")[:7]
 
 
-def check_programs(folder: pathlib.Path, commit: str) -> None:
-    for name in PROGRAMS:
+def check_programs(folder: pathlib.Path, commit: str, measurements: Iterable[str]) -> None:
+    for name in PROGRAMS[:2] if WITHOUT_COVEY_BENCH.issuperset(measurements) else PROGRAMS:
         if f"(commit {commit})" not in (version := output(folder / name, "--version")):
             raise RuntimeError(f"{version} is not of commit {commit}; run make performance")
 
@@ -71,12 +73,12 @@ def describe_machine(data: pathlib.Path) -> str:
 
 def measure_or_resume(file: pathlib.Path, machine: str, programs: pathlib.Path,
                       measure: Measurement) -> Tables:
-    """`file` is in a folder that is named after the commit."""
+    """`file` is in a folder that is named after the commit, and has the measurement's name."""
     if not file.exists() or json.loads(file.read_text())["machine"] != machine:
         with open(file.with_suffix(".log"), "w") as log, contextlib.redirect_stdout(log):
             tables = {name: dataclasses.asdict(x) for name, x in measure(FULL).items()}
         # A build may have replaced them meanwhile.
-        check_programs(programs, file.parent.name)
+        check_programs(programs, file.parent.name, [file.stem])
         partial = file.with_suffix(".partial")
         partial.write_text(json.dumps({"machine": machine, "tables": tables}, indent=1))
         partial.replace(file)
@@ -123,7 +125,7 @@ def filled_pages(root: pathlib.Path, tables: Tables, origin: str,
 def publish(root: pathlib.Path, programs: pathlib.Path,
             measurements: dict[str, Measurement], is_partial: bool = False) -> None:
     commit = clean_commit(root)
-    check_programs(programs, commit)
+    check_programs(programs, commit, measurements)
     folder = root / "build/performance" / commit
     folder.mkdir(parents=True, exist_ok=True)
     machine = describe_machine(folder)

@@ -25,9 +25,8 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 import checkout  # noqa: F401
-from partitions import WAIT_SECONDS, linearizable_cluster
+from partitions import WAIT_SECONDS, linearizable_cluster, redis_ports
 from peers import Etcd
-from redis_types import redis_ports
 from tables import Table
 from tests.harness.cluster import PORT_POOL
 from tests.harness.resp import NULLS, AsyncConnection

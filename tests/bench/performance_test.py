@@ -156,6 +156,15 @@ class PublishTest(unittest.TestCase):
                 self.assert_refused(RuntimeError, f"{name} .* is not of commit {self.hash}")
         self.assertEqual(self.measured, [])
 
+    def test_covey_bench_is_needed_only_by_the_measurements_that_may_run_it(self):
+        self.publish()
+        self.commit()
+        (self.root / "covey-bench").unlink()
+        measurements = dict.fromkeys(["valkey", "width"], lambda _: {})
+        performance.publish(self.root, self.root, measurements, is_partial=True)
+        with self.assertRaises(FileNotFoundError):
+            performance.publish(self.root, self.root, measurements | {"feed": lambda _: {}}, True)
+
     def test_a_result_is_dropped_if_a_program_was_replaced_meanwhile(self):
         def rebuilds(_):
             self.build("0000000")
