@@ -65,6 +65,10 @@ partition_node_options options_of(uint64_t seed, planted_bug bug) {
   auto& replicas = result.replicas;
   replicas.execution.procedures = &procedures_with_flushdb();
   replicas.value_bytes = 4 << 20;
+  // A replica stores one piece per step, and a large value has 700 rows.
+  if (!has_small_pages(seed))
+    replicas.execution.piece_bytes
+      = std::max<size_t>(replicas.execution.piece_bytes, 100'000);
   replicas.execution.request_retention_ms = 600'000;
   // Each page costs a round trip, so pages are larger than in one data centre.
   replicas.retained_bytes = has_small_pages(seed) ? 100'000 : 32 << 20;
