@@ -5,6 +5,8 @@
 #include "covey/core/dynamodb/expressions/operators.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 
+#include <algorithm>
+
 namespace covey::core::dynamodb {
 
 namespace {
@@ -132,6 +134,16 @@ void for_each_path(const expression& x,
     f(x.path);
   for (const auto& operand : x.operands)
     for_each_path(operand, f);
+}
+
+std::vector<std::string> attribute_names_in(const expression& x) {
+  std::vector<std::string> result;
+  for_each_path(x, [&result](const document_path& path) {
+    result.push_back(path.front().name);
+  });
+  std::sort(result.begin(), result.end());
+  result.erase(std::unique(result.begin(), result.end()), result.end());
+  return result;
 }
 
 } // namespace covey::core::dynamodb

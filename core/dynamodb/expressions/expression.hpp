@@ -109,5 +109,7 @@ update_expression read_update(byte_reader& in);
 /// Visits every path of the expression.
 void for_each_path(const expression& x,
                    const std::function<void(const document_path&)>& f);
+/// The attributes that the expression reads, sorted, and each once.
+std::vector<std::string> attribute_names_in(const expression& x);
 
 } // namespace covey::core::dynamodb

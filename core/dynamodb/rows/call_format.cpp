@@ -41,6 +41,11 @@ item stored_item::decode() const {
   return read_item(in);
 }
 
+item stored_item::decode(const std::vector<std::string>& names) const {
+  byte_reader in{attributes};
+  return read_part_of_item(in, names);
+}
+
 std::string encode_attributes(const item& x) {
   std::string result;
   byte_writer out{result};

@@ -119,6 +119,8 @@ struct stored_item {
   std::string_view attributes;
 
   item decode() const;
+  /// Only the attributes with these names, which are sorted.
+  item decode(const std::vector<std::string>& names) const;
 };
 
 std::string encode_attributes(const item& x);

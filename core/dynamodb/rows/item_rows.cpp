@@ -38,6 +38,12 @@ public:
       decoded_ = exists() ? stored().decode() : item{};
     return *decoded_;
   }
+  /// Decodes only the attributes that the condition names.
+  bool meets(const expression& condition) const {
+    return holds(condition, exists()
+                              ? stored().decode(attribute_names_in(condition))
+                              : item{});
+  }
   std::optional<item> copy_if(bool is_wanted) {
     return is_wanted && exists() ? std::optional{attributes()} : std::nullopt;
   }
@@ -201,7 +207,7 @@ write_outcome evaluate(const table_schema& schema, const received_write& x,
   const auto& write = x.write;
   write_outcome outcome;
   outcome.bytes = change.old.stored().size;
-  if (write.condition && !holds(*write.condition, change.old.attributes())) {
+  if (write.condition && !change.old.meets(*write.condition)) {
     outcome.what = write_outcome::kind::condition_failed;
     outcome.old = change.old.copy_if(write.returns_old_on_failure);
     return outcome;

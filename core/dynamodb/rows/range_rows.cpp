@@ -21,6 +21,7 @@ struct page_filler {
   uint64_t byte_room = 0;
   bool counts_only = false;
   std::optional<expression> filter;
+  std::vector<std::string> filtered_names;
   std::string matches{};
 
   bool is_full() const {
@@ -29,7 +30,7 @@ struct page_filler {
   void add(const stored_item& x) {
     ++page.scanned;
     page.bytes += x.size;
-    if (filter && !holds(*filter, x.decode()))
+    if (filter && !holds(*filter, x.decode(filtered_names)))
       return;
     ++page.count;
     if (!counts_only)
@@ -59,6 +60,8 @@ void fill_slice(leader_call& call, const table_schema& schema) {
   filler.byte_room = call.in.varint();
   filler.counts_only = counts_only;
   filler.filter = read_condition(call.in);
+  if (filler.filter)
+    filler.filtered_names = attribute_names_in(*filler.filter);
   auto& page = filler.page;
   auto end_page_at = [&](const stored_item& x) {
     if (filler.is_full())

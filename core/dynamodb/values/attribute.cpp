@@ -118,6 +118,32 @@ void read_value(byte_reader& in, attribute& x, size_t level) {
   }
 }
 
+void skip_value(byte_reader& in, size_t level) {
+  auto type = static_cast<attribute_type>(in.u8());
+  require_intact(in.ok() && level <= max_stored_nesting);
+  switch (type) {
+    case attribute_type::null:
+      return;
+    case attribute_type::boolean:
+      in.u8();
+      return;
+    case attribute_type::number:
+    case attribute_type::string:
+    case attribute_type::binary:
+      in.bytes();
+      return;
+    default:
+      break;
+  }
+  // The member of a set has no type, and that of a list has no name.
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    if (type != attribute_type::list)
+      in.bytes();
+    if (type == attribute_type::list || type == attribute_type::map)
+      skip_value(in, level + 1);
+  }
+}
+
 } // namespace
 
 std::string_view name_of(attribute_type x) {
@@ -246,6 +272,25 @@ attribute read_attribute(byte_reader& in) {
 item read_item(byte_reader& in) {
   item result;
   read_fields(in, result, 1);
+  return result;
+}
+
+item read_part_of_item(byte_reader& in, const std::vector<std::string>& names) {
+  item result;
+  auto wanted = names.begin();
+  for (auto n = in.varint(); n > 0 && wanted != names.end(); --n) {
+    auto name = in.bytes();
+    while (wanted != names.end() && *wanted < name)
+      ++wanted;
+    if (wanted == names.end() || *wanted != name) {
+      skip_value(in, 1);
+      continue;
+    }
+    auto& next = result.emplace_back();
+    next.name = *wanted++;
+    read_value(in, next.value, 1);
+  }
+  require_intact(in.ok());
   return result;
 }
 

@@ -72,5 +72,8 @@ void write_item(byte_writer& out, const item& x);
 /// These throw an InternalServerError for damaged bytes.
 attribute read_attribute(byte_reader& in);
 item read_item(byte_reader& in);
+/// Only the attributes with these names, which are sorted. It may stop before
+/// the end of the item.
+item read_part_of_item(byte_reader& in, const std::vector<std::string>& names);
 
 } // namespace covey::core::dynamodb

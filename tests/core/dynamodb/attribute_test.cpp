@@ -85,6 +85,17 @@ CAF_TEST(every type survives JSON and storage) {
   CAF_CHECK(in.done());
 }
 
+CAF_TEST(a part of an item is read past attributes of every type) {
+  auto x = item_of(every_type);
+  set_attribute(x, "z", value_of(R"({"S":"last"})"));
+  auto bytes = stored(x);
+  for (const auto& wanted : x) {
+    byte_reader in{bytes};
+    auto part = read_part_of_item(in, {"A", wanted.name, wanted.name + "0"});
+    CAF_CHECK(part == item{wanted});
+  }
+}
+
 CAF_TEST(the stored form is as documented) {
   CAF_CHECK(stored(item_of(R"({"n":{"N":"1"},"id":{"S":"x"}})"))
             == "\x02\x02id\x03\x01x\x01n\x02\x04\x03\x82\x0b\x00"s);
