@@ -2,6 +2,7 @@
 
 #include "covey/actors/ports/call_slots.hpp"
 
+#include <functional>
 #include <utility>
 
 namespace covey {
@@ -13,6 +14,27 @@ constexpr size_t max_pipeline_request_bytes = 1 << 20;
 /// Of a request that several connections share.
 constexpr size_t max_shared_request_bytes = 64 << 10;
 constexpr size_t max_shared_calls = 256;
+/// A larger request waits for `prepare_buffer`.
+constexpr size_t max_unprepared_bytes = 8 << 20;
+
+/// The first write to new memory takes five times as long as a copy, so this
+/// makes it in slices. `done` gets an empty string with room for `size` bytes.
+void prepare_buffer(core::time_slicer& slicer, std::string buffer, size_t size,
+                    std::function<void(std::string&)> done) {
+  // The rest is for the lengths of the arguments.
+  buffer.reserve(size + size / 4);
+  slicer.run([&slicer, bytes = std::move(buffer), size,
+              done = std::move(done)]() mutable {
+    constexpr size_t step_bytes = 1 << 20;
+    do
+      bytes.append(step_bytes, '\0');
+    while (bytes.size() < size && slicer.has_time());
+    if (bytes.size() < size)
+      return prepare_buffer(slicer, std::move(bytes), size, std::move(done));
+    bytes.clear();
+    done(bytes);
+  });
+}
 
 /// Calls `f(call)` for the calls that the lanes send, in order.
 template <class F>
@@ -129,6 +151,14 @@ void leader_requests::flush() {
 }
 
 void leader_requests::send(const request& x) {
+  if (x.bytes > max_unprepared_bytes && buffer_.capacity() < x.bytes)
+    return prepare_buffer(
+      host_.slicer(), {}, x.bytes,
+      [this, x, sources = std::exchange(sources_, {})](std::string& buffer) {
+        buffer_.swap(buffer);
+        sources_ = sources;
+        send(x);
+      });
   auto& lane = *x.lanes.first();
   auto& list = std::get<core::command_list>(operation_);
   for (const auto& [name, text] : sources_)

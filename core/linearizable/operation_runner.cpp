@@ -123,6 +123,17 @@ bool has_empty_command(const command_list& x) {
                      std::mem_fn(&std::vector<std::string>::empty));
 }
 
+/// Decoding copies the arguments, which an event loop must not do if they are
+/// large.
+bool must_postpone(work_meter& meter, size_t encoded_bytes) {
+  constexpr size_t max_copied_bytes = 8 << 20;
+  if (encoded_bytes <= max_copied_bytes)
+    return false;
+  meter.begin_operation();
+  meter.hold(encoded_bytes);
+  return meter.end_operation() == work_meter::verdict::postpone;
+}
+
 } // namespace
 
 void operation_runner::read_clock() {
@@ -433,6 +444,10 @@ bool operation_runner::run_encoded(std::string_view bytes,
     if (x)
       out = run_operation(std::move(*x), context);
     return x.has_value();
+  }
+  if (context.meter != nullptr && must_postpone(*context.meter, bytes.size())) {
+    out = {operation_status::postponed, {}, {}};
+    return true;
   }
   auto is_valid = true;
   if (pipeline_.decode(bytes)) {

@@ -213,6 +213,26 @@ inline void resp_parser::store(std::string_view argument) {
     to.assign(argument);
 }
 
+void resp_parser::take_part_of_large(std::string_view& in) {
+  // The announced size is trusted with memory only after this much has come.
+  constexpr size_t min_bytes = 256 << 10;
+  if (large_.empty() && in.size() < min_bytes)
+    return;
+  auto size = static_cast<size_t>(size_);
+  large_.reserve(size);
+  auto part = in.substr(0, size - large_.size());
+  large_ += part;
+  stored_bytes_ += part.size();
+  in.remove_prefix(part.size());
+}
+
+void resp_parser::store_large(std::string_view rest) {
+  large_ += rest;
+  stored_bytes_ += rest.size();
+  store({});
+  arguments[count_ - 1] = std::exchange(large_, {});
+}
+
 resp_parser::outcome resp_parser::parse(std::string_view& in) {
   while (missing_ == 0 && !in.empty()) {
     if (in.front() != '*') {
@@ -252,12 +272,17 @@ resp_parser::outcome resp_parser::parse(std::string_view& in) {
       if (!skip(in))
         return outcome::more;
     } else {
-      auto size = static_cast<size_t>(size_);
-      if (in.size() < size + 2)
+      auto size = static_cast<size_t>(size_) - large_.size();
+      if (in.size() < size + 2) {
+        take_part_of_large(in);
         return outcome::more;
+      }
       if (in[size] != '\r' || in[size + 1] != '\n')
         return fail("expected a line end after an argument");
-      store({in.data(), size});
+      if (large_.empty())
+        store({in.data(), size});
+      else
+        store_large({in.data(), size});
       in.remove_prefix(size + 2);
       size_ = -1;
     }

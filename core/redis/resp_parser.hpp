@@ -61,6 +61,10 @@ private:
   /// client must be disconnected.
   bool check_large_argument();
   void store(std::string_view argument);
+  /// A large argument is copied as it arrives, so that no step copies all of
+  /// it.
+  void take_part_of_large(std::string_view& in);
+  void store_large(std::string_view rest);
   /// Drops the rest of an argument that is too large: true once it is over.
   bool skip(std::string_view& in);
   outcome end_of_command();
@@ -77,6 +81,8 @@ private:
   /// Of the next one; -1: not read yet.
   int64_t size_ = -1;
   size_t bytes_ = 0;
+  /// The start of the next argument.
+  std::string large_;
   /// Of an argument that is dropped: bytes that are to come, with its line end.
   size_t skipped_ = 0;
 };

@@ -79,6 +79,30 @@ CAF_TEST(commands come whole and in pieces) {
     CAF_CHECK(parse(text, size) == expected);
 }
 
+CAF_TEST(a large argument leaves the input as it arrives) {
+  std::string value;
+  while (value.size() < 1'000'000)
+    value += std::to_string(value.size());
+  auto text = "*3\r\n$3\r\nSET\r\n$" + std::to_string(value.size()) + "\r\n"
+              + value + "\r\n$1\r\na\r\n";
+  // The last size ends a piece between the two bytes of the line end.
+  for (size_t size : {size_t{4093}, size_t{300'000}, text.size() - 8}) {
+    resp_parser parser{{}};
+    std::string held;
+    auto found = outcome::more;
+    for (size_t i = 0; i < text.size(); i += size) {
+      held += text.substr(i, size);
+      std::string_view rest = held;
+      found = parser.next(rest);
+      held.erase(0, held.size() - rest.size());
+      CAF_REQUIRE_LESS(held.size(), 300'000U);
+    }
+    CAF_CHECK(found == outcome::command);
+    CAF_CHECK((parser.arguments == arguments{"SET", value, "a"}));
+    CAF_CHECK_GREATER(parser.memory_bytes(), value.size());
+  }
+}
+
 CAF_TEST(an argument that is too large costs its command alone) {
   auto text = "*3\r\n$3\r\nSET\r\n$1001\r\n" + std::string(1001, '\n')
               + "\r\n$1\r\na\r\nPING\r\n*1\r\n$2000\r\n"
