@@ -14,11 +14,11 @@ namespace covey::core::on_rows {
 namespace {
 
 /// Calls `finish` with the combination of the sets named in `line` from `first`
-/// up to `end`.
+/// up to `end`. An intersection may stop once it has `enough` members.
 template <class F>
 reply with_combination(database& db, set_operation how,
                        const command_line& line, size_t first, size_t end,
-                       F finish) {
+                       F finish, size_t enough = SIZE_MAX) {
   std::deque<row_collection> sets;
   for (auto i = first; i < end; ++i) {
     auto head = db.find(line[i]);
@@ -42,16 +42,31 @@ reply with_combination(database& db, set_operation how,
                                               [](auto& x, auto& y) {
                                                 return x.size() < y.size();
                                               });
-  auto members = start->all();
-  for (auto set = sets.begin();
-       set != sets.end() && db.status() == operation_status::ok; ++set) {
-    auto drops = [&](const auto& member) {
-      return set->find(member.first).has_value() != intersects;
-    };
-    if (set != start && set->size() > 0)
-      members.erase(std::remove_if(members.begin(), members.end(), drops),
-                    members.end());
-  }
+  auto filter = [&](collection_items members) {
+    for (auto set = sets.begin();
+         set != sets.end() && db.status() == operation_status::ok; ++set) {
+      auto drops = [&](const auto& member) {
+        return set->find(member.first).has_value() != intersects;
+      };
+      if (set != start && set->size() > 0)
+        members.erase(std::remove_if(members.begin(), members.end(), drops),
+                      members.end());
+    }
+    return members;
+  };
+  if (enough >= start->size())
+    return finish(filter(start->all()));
+  collection_items members;
+  uint64_t cursor = 0;
+  size_t read = 0;
+  do {
+    collection_items page;
+    cursor = start->page(cursor, std::max(enough, read), page);
+    read += page.size();
+    page = filter(std::move(page));
+    members.insert(members.end(), page.begin(), page.end());
+  } while (cursor != 0 && members.size() < enough
+           && db.status() == operation_status::ok);
   return finish(members);
 }
 
@@ -86,7 +101,8 @@ reply sintercard(database& db, const command_line& line) {
     [&](const auto& items) {
       return reply::integer(
         std::min(options.limit, static_cast<int64_t>(items.size())));
-    });
+    },
+    static_cast<size_t>(options.limit));
 }
 
 reply bitop(database& db, const command_line& line) {

@@ -172,12 +172,14 @@ private:
 
   /// Reads only the first source whole, so the others may be of any size.
   std::vector<element> filter() {
-    constexpr size_t page_size = 256;
+    constexpr size_t max_page_size = 256;
+    auto page_size = std::min(limit_, max_page_size);
     std::vector<element> result;
     uint64_t cursor = 0;
     do {
       collection_items items;
       cursor = sources_.front().members->page(cursor, page_size, items);
+      page_size = std::min(2 * page_size, max_page_size);
       for (const auto& [member, value] : items) {
         if (auto score = probe(member, value))
           result.push_back({std::string{member}, *score});
