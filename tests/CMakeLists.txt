@@ -276,6 +276,9 @@ set_tests_properties(bench.dynamodb PROPERTIES LABELS bench TIMEOUT 450
 add_test(NAME bench.performance COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/performance_test.py)
 set_tests_properties(bench.performance PROPERTIES LABELS bench)
 
+add_test(NAME bench.width COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/width_test.py)
+set_tests_properties(bench.width PROPERTIES LABELS bench)
+
 add_test(NAME tidy.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/layers.sh)
 set_tests_properties(tidy.layers PROPERTIES LABELS tidy WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/docs_check.py)
