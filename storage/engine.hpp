@@ -185,6 +185,17 @@ public:
     return status::ok;
   }
 
+  /// Whether `drop_rows` should be used for a further range.
+  virtual bool may_drop_rows() {
+    return false;
+  }
+  /// Durably deletes a range of `partition_rows_table`, at a cost that does not
+  /// depend on its rows. Not in a transaction. `save_unlogged_rows` must have
+  /// succeeded since the last write in the range.
+  virtual status drop_rows(std::string_view /*from*/, std::string_view /*to*/) {
+    return status::failed;
+  }
+
   /// While set, `scan` skips damaged blocks. It may then miss rows, and visit
   /// rows that were replaced or deleted.
   virtual void skip_damage(bool) {}

@@ -1,6 +1,7 @@
 #include "covey/actors/linearizable/applied_rows.hpp"
 
 #include "covey/actors/linearizable/partition_keys.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/linearizable/rows/row_layer.hpp"
 
 #include <algorithm>
@@ -30,7 +31,9 @@ bool applied_rows::apply(uint32_t space, std::string_view effects,
   auto is_valid = core::for_each_effect(
     effects, [&](std::string_view key, std::optional<std::string_view> value) {
       ++rows;
-      if (end.empty() || key < end)
+      if (key.rfind(core::row_key::drop, 0) == 0)
+        drop(space, std::string{key.substr(1)});
+      else if (end.empty() || key < end)
         buffer_.write(
           {partition_key::row(space, key, key_), value.value_or(""), !value});
     });
@@ -38,6 +41,13 @@ bool applied_rows::apply(uint32_t space, std::string_view effects,
   pacer_.charge(rows, effects.size());
   is_due_ = is_due_ || buffer_.is_full();
   return is_valid;
+}
+
+void applied_rows::drop(uint32_t space, const std::string& prefix) {
+  auto end = core::prefix_end(prefix);
+  buffer_.drop(partition_key::row(space, prefix),
+               partition_key::row(space, end));
+  patcher_.note_drop(space, prefix, end);
 }
 
 bool applied_rows::may_write(uint64_t now_us) {
@@ -108,6 +118,7 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     step->doomed.swap(*deleting_);
   step->rows = buffer_.frozen();
   step->cursor = cursor_;
+  step->drop_cursor = drop_cursor_;
   // Files are created in proportion to the data, and not to the time.
   auto limit = options_.memtable_bytes;
   step->min_unlogged_bytes = step->rows && 2 * step->rows->bytes() >= limit
@@ -133,6 +144,7 @@ std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   if (auto* ranges = std::exchange(deleting_, nullptr))
     ranges->insert(ranges->begin(), step.doomed.begin(), step.doomed.end());
   cursor_ = step.rows ? step.cursor : std::string{};
+  drop_cursor_ = step.rows ? step.drop_cursor : std::string{};
   if (step.rows || !buffer_.frozen())
     return {};
   buffer_.release_frozen();

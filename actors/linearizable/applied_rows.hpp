@@ -102,6 +102,8 @@ public:
   std::vector<uint32_t> finish(storage::upkeep_step& step);
 
 private:
+  void drop(uint32_t space, const std::string& prefix);
+
   applied_rows_options options_;
   storage::row_buffer buffer_;
   core::write_out_ledger ledger_;
@@ -120,6 +122,7 @@ private:
   /// The last step has failed for that reason.
   bool lacks_disk_space_ = false;
   std::string cursor_;
+  std::string drop_cursor_;
   /// Log entries, which are deleted at full speed.
   std::vector<storage::key_range> trimmed_;
   /// Of discarded spaces; deleted at one step per tick.

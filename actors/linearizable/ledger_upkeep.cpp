@@ -16,17 +16,19 @@ struct ledger_upkeep::job {
   /// A leader has just read most of the rows that are replaced.
   std::shared_ptr<const storage::shared_row_cache> cache;
 
-  core::scan_step scan{};
+  std::optional<core::scan_step> scan{};
   /// The spaces that the step has used, and whether each has a count.
   std::map<uint32_t, bool> has_count{};
 
   storage::upkeep_step::row_list
-  run(storage::session& tables, const std::vector<storage::packed_row>& rows);
+  run(storage::session& tables, const std::vector<storage::packed_row>& rows,
+      const storage::dropped_range* dropped);
 };
 
 storage::upkeep_step::row_list
 ledger_upkeep::job::run(storage::session& tables,
-                        const std::vector<storage::packed_row>& rows) {
+                        const std::vector<storage::packed_row>& rows,
+                        const storage::dropped_range* dropped) {
   struct open_ledger {
     open_ledger(storage::session& session, uint32_t space,
                 const storage::shared_row_cache* cached)
@@ -42,12 +44,19 @@ ledger_upkeep::job::run(storage::session& tables,
   auto ledger_of = [&](uint32_t space) -> open_ledger& {
     return open.try_emplace(space, tables, space, cache.get()).first->second;
   };
-  if (scanned_space) {
+  if (scanned_space && !scan && dropped == nullptr) {
     // A failed scan must not fail the lookups that follow.
     table_rows table{tables, *scanned_space};
     if (auto& x = ledger_of(*scanned_space);
         is_recount || !x.ledger.has_count())
       scan = x.ledger.scan(table, core::work_per_scan_step);
+  }
+  if (dropped != nullptr) {
+    auto space = core::byte_reader{dropped->from}.u32();
+    auto [from, to]
+      = partition_key::within_space(space, dropped->from, dropped->to);
+    auto& x = ledger_of(space);
+    x.ledger.note_drop(x.table, from, to);
   }
   for (const auto& row : rows) {
     auto& x = ledger_of(core::byte_reader{row.key}.u32());
@@ -93,8 +102,9 @@ void ledger_upkeep::join(storage::upkeep_step& step, uint64_t now_us) {
                                                     : next_unchecked_);
     job_->scanned_space = next != spaces.end() ? *next : *spaces.begin();
   }
-  step.account = [x = job_](storage::session& tables, const auto& rows) {
-    return x->run(tables, rows);
+  step.account = [x = job_](storage::session& tables, const auto& rows,
+                            const auto* dropped) {
+    return x->run(tables, rows, dropped);
   };
 }
 
@@ -111,7 +121,7 @@ void ledger_upkeep::finish(storage::status outcome, uint64_t now_us) {
   if (!done->scanned_space)
     return;
   auto space = *done->scanned_space;
-  auto step = done->scan;
+  auto step = done->scan.value_or(core::scan_step{});
   step.has_failed = step.has_failed || !is_stored;
   // Counts take turns, so that a large or unreadable replica delays no other.
   if (!done->is_recount)

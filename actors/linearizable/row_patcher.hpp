@@ -21,8 +21,8 @@ public:
   void narrow(const std::string& to);
   /// Ends the watch, and drops a patch that no step has taken.
   void cancel();
-  /// The watch ends by itself if the space is discarded, or too many of its
-  /// rows change.
+  /// The watch ends by itself if the space is discarded, too many of its rows
+  /// change, or some are dropped.
   bool is_watching() const {
     return space_.has_value();
   }
@@ -37,6 +37,11 @@ public:
   void note(uint32_t space, std::string_view effects) {
     if (space_ == space)
       note_changes(effects);
+  }
+  /// A patch could bring the rows of a dropped range back.
+  void note_drop(uint32_t space, std::string_view from, std::string_view to) {
+    if (space_ == space && from < to_ && from_ < to)
+      cancel();
   }
   void discard(uint32_t space) {
     if (space_ == space)

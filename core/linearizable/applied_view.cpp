@@ -14,6 +14,7 @@ void applied_view::note_bookkeeping(std::string_view key) {
     case row_key::request_clock.front():
     case row_key::request_deadlines.front():
     case row_key::garbage.front():
+    case row_key::drop.front():
     case row_key::pins.front():
     case row_key::undo.front():
     case row_key::feed_state.front():

@@ -13,6 +13,9 @@ constexpr size_t max_listed_prefixes = 1000;
 /// for the entry. These limits do not apply to what writes owe.
 constexpr size_t fields_per_entry = 128;
 constexpr size_t cost_of_field = 4;
+/// A prefix with fewer rows and bytes is cheaper to delete row by row.
+constexpr size_t min_dropped_rows = 32;
+constexpr size_t min_dropped_bytes = 64 << 10;
 
 } // namespace
 
@@ -137,7 +140,7 @@ size_t row_sweeper::measure(size_t budget) {
   return read.rows;
 }
 
-size_t row_sweeper::collect(size_t budget) {
+size_t row_sweeper::collect(size_t budget, bool may_drop) {
   if (prefix_.empty())
     take_prefix();
   if (prefix_.empty())
@@ -148,11 +151,25 @@ size_t row_sweeper::collect(size_t budget) {
   std::vector<std::string> doomed;
   size_t bytes = 0;
   auto has_room = true;
-  reader.scan(
-    cursor_, prefix_end(prefix_), [&](std::string_view key, std::string_view) {
-      bytes += doomed.emplace_back(key).size();
-      return has_room = doomed.size() < budget && bytes < max_swept_bytes;
-    });
+  auto drops = false;
+  may_drop = may_drop && prefix_.rfind(row_key::all_data, 0) == 0;
+  size_t value_bytes = 0;
+  reader.scan(cursor_, prefix_end(prefix_),
+              [&](std::string_view key, std::string_view value) {
+                bytes += doomed.emplace_back(key).size();
+                value_bytes += value.size();
+                has_room = doomed.size() < budget && bytes < max_swept_bytes;
+                drops = may_drop
+                        && (doomed.size() >= min_dropped_rows
+                            || value_bytes >= min_dropped_bytes);
+                return has_room && !drops;
+              });
+  if (drops) {
+    rows_.put(std::string{row_key::drop} + prefix_, "");
+    rows_.put(std::string{row_key::garbage} + std::exchange(prefix_, {}),
+              std::nullopt);
+    return doomed.size();
+  }
   if (has_room)
     doomed.push_back(std::string{row_key::garbage}
                      + std::exchange(prefix_, {}));
@@ -176,8 +193,10 @@ size_t row_sweeper::sweep(const execution_context& context, size_t budget,
   }
   // Garbage gets a share even while many keys expire.
   auto limit = std::max(budget, count + budget / 4);
+  auto may_drop = context.features.has(feature::dropped_ranges)
+                  && rows_.notes().size == nullptr;
   while (count < limit && has_garbage())
-    count += collect(limit - count);
+    count += collect(limit - count, may_drop);
   return count;
 }
 

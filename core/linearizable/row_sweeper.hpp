@@ -10,7 +10,8 @@ namespace covey::core {
 execution_context context_for_chores(execution_context x);
 
 /// DEL and FLUSHDB only list a prefix as garbage, so that they take constant
-/// time. The leader deletes the rows later, in small entries.
+/// time. Later the leader drops the prefix, or deletes its rows in small
+/// entries.
 class row_sweeper {
 public:
   /// `rows` outlives the sweeper.
@@ -28,8 +29,9 @@ public:
   uint64_t pinned_bytes() const {
     return pinned_bytes_;
   }
-  /// As `sweep`, but only for one prefix of garbage.
-  size_t collect(size_t budget);
+  /// As `sweep`, but only for one prefix of garbage. `may_drop`: all replicas
+  /// know `row_key::drop`, and no count of bytes needs each deleted row.
+  size_t collect(size_t budget, bool may_drop = false);
 
 private:
   size_t expire(database& db, size_t budget);

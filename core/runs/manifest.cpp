@@ -11,6 +11,7 @@ namespace covey::core::runs {
 namespace {
 
 constexpr uint8_t manifest_format = 1;
+constexpr uint8_t manifest_format_with_drops = 2;
 
 run_info read_run_info(byte_reader& in) {
   run_info result;
@@ -73,6 +74,21 @@ uint64_t manifest::bytes() const {
   return result;
 }
 
+const dropped_range* manifest::hiding(const segment_info& in,
+                                      std::string_view key) const {
+  const auto* x = dropped.empty() ? nullptr : dropped.at_or_after(key);
+  return x != nullptr && x->from <= key && in.id < x->mark ? x : nullptr;
+}
+
+const dropped_range* manifest::next_hiding(const segment_info& in,
+                                           std::string_view key) const {
+  for (const auto* x = dropped.empty() ? nullptr : dropped.at_or_after(key);
+       x != nullptr && x->from <= in.last_key; x = dropped.at_or_after(x->to))
+    if (in.id < x->mark)
+      return x;
+  return nullptr;
+}
+
 bool manifest::is_converting() const {
   return std::any_of(runs.begin(), runs.end(), [](const run_info& run) {
     return !run.segments.empty() && run.segments.front().is_unconverted();
@@ -107,13 +123,13 @@ void check_change(const manifest& before, const manifest& after) {
 }
 
 bool has_known_format(std::string_view bytes) {
-  return byte_reader{bytes}.u8() <= manifest_format;
+  return byte_reader{bytes}.u8() <= manifest_format_with_drops;
 }
 
 std::string encode(const manifest& x) {
   std::string result;
   byte_writer out{result};
-  out.u8(manifest_format);
+  out.u8(x.dropped.empty() ? manifest_format : manifest_format_with_drops);
   out.varint(x.first_log);
   out.varint(x.runs.size());
   for (const auto& run : x.runs) {
@@ -129,17 +145,33 @@ std::string encode(const manifest& x) {
       out.bytes(segment.last_key);
     }
   }
+  if (!x.dropped.empty())
+    out.varint(x.dropped.size());
+  x.dropped.for_each([&out](const dropped_range& range) {
+    out.bytes(range.from);
+    out.bytes(range.to);
+    out.varint(range.mark);
+  });
   return result;
 }
 
 std::optional<manifest> decode_manifest(std::string_view bytes) {
   byte_reader in{bytes};
-  if (in.u8() != manifest_format)
+  auto format = in.u8();
+  if (format != manifest_format && format != manifest_format_with_drops)
     return std::nullopt;
   manifest result;
   result.first_log = in.varint();
   for (auto count = in.varint(); count > 0 && in.ok(); --count)
     result.runs.push_back(read_run_info(in));
+  for (auto count = format == manifest_format ? 0 : in.varint(); count > 0;
+       --count) {
+    dropped_range range{std::string{in.bytes()}, std::string{in.bytes()},
+                        in.varint()};
+    if (!in.ok() || range.from >= range.to)
+      return std::nullopt;
+    result.dropped.add(std::move(range));
+  }
   return in.done() && is_valid(result) ? std::optional{std::move(result)}
                                        : std::nullopt;
 }
@@ -172,6 +204,17 @@ void advance_merge(manifest& x, const merge_plan& plan,
     auto done = static_cast<ptrdiff_t>(input->seek(*next_key));
     segments.erase(segments.begin(), segments.begin() + done);
   }
+}
+
+void forget_needless_drops(manifest& x) {
+  x.dropped.erase_if([&runs = x.runs](const dropped_range& range) {
+    for (const auto& run : runs)
+      for (auto i = run.seek(range.from);
+           i < run.segments.size() && run.segments[i].first_key < range.to; ++i)
+        if (run.segments[i].id < range.mark)
+          return false;
+    return true;
+  });
 }
 
 std::pair<size_t, size_t> find_segment(const manifest& x, uint64_t id) {

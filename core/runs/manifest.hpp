@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/runs/dropped_ranges.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -53,7 +55,15 @@ struct manifest {
   std::vector<run_info> runs;
   /// The oldest commit log table whose rows are not yet in a run.
   uint64_t first_log = 1;
+  /// Each hides its rows in the segments whose ids are below its mark.
+  dropped_ranges dropped{};
 
+  /// The range that hides this key of the segment, if any.
+  const dropped_range* hiding(const segment_info& in,
+                              std::string_view key) const;
+  /// The first range that hides keys of the segment from `key` on, if any.
+  const dropped_range* next_hiding(const segment_info& in,
+                                   std::string_view key) const;
   uint64_t bytes() const;
   bool is_converting() const;
 };
@@ -97,6 +107,9 @@ struct merge_plan {
 void advance_merge(manifest& x, const merge_plan& plan,
                    const std::optional<segment_info>& output,
                    const std::optional<std::string>& next_key);
+
+/// Removes the dropped ranges that no longer hide a part of any segment.
+void forget_needless_drops(manifest& x);
 
 /// The indexes of the run and of the segment with this id, which must exist.
 std::pair<size_t, size_t> find_segment(const manifest& x, uint64_t id);

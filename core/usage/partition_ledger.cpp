@@ -105,6 +105,25 @@ void partition_ledger::note(row_reader& table, std::string_view key,
     count_ = scanned_ = std::nullopt;
 }
 
+void partition_ledger::note_drop(row_reader& table, std::string_view from,
+                                 std::string_view to) {
+  // The write-out waits for this scan.
+  constexpr size_t max_bytes = 64 << 20;
+  if (!is_active())
+    return;
+  size_t bytes = 0;
+  table.scan(from, to, [&](std::string_view key, std::string_view value) {
+    if (count_)
+      count_->add(key, value, -1);
+    if (scanned_ && key < cursor_)
+      scanned_->add(key, value, -1);
+    bytes += key.size() + value.size();
+    return bytes <= max_bytes;
+  });
+  if (bytes > max_bytes || table.failed())
+    count_ = scanned_ = std::nullopt;
+}
+
 scan_step partition_ledger::scan(row_reader& table, uint64_t budget) {
   auto sum = scanned_.value_or(tally{});
   std::string next;

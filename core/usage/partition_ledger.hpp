@@ -32,6 +32,9 @@ public:
   /// Call it before `table` gets this change. No value means a delete.
   void note(row_reader& table, std::string_view key,
             std::optional<std::string_view> value);
+  /// Call it before `table` loses all rows of this range. A range that would
+  /// take too long to read ends the count.
+  void note_drop(row_reader& table, std::string_view from, std::string_view to);
   /// Does about `budget` units of work.
   scan_step scan(row_reader& table, uint64_t budget);
   /// The value of the ledger's row.

@@ -48,7 +48,7 @@ public:
   }
 
   std::unique_ptr<session> open_partition_session() override {
-    return make_row_session(open_trees(), rows_.value());
+    return make_row_session(open_trees(), rows_.value(), nullptr);
   }
 
   bool flush() override {

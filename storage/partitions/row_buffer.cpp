@@ -112,6 +112,24 @@ status scan_merged(buffered_range<IsBackwards> buffered, session& table,
   return result;
 }
 
+/// The dropped range of either memtable that a scan reaches first.
+template <bool IsBackwards>
+std::optional<dropped_range>
+next_drop(const memtable& active, uint64_t snapshot, const memtable* frozen,
+          std::string_view from, std::string_view to) {
+  auto find
+    = IsBackwards ? &memtable_drops::last_in : &memtable_drops::first_in;
+  auto newer = (active.drops.*find)(from, to, snapshot);
+  auto older = frozen != nullptr
+                 ? (frozen->drops.*find)(from, to, memtable::uncommitted)
+                 : std::nullopt;
+  if (!newer || !older)
+    return newer ? newer : older;
+  return (IsBackwards ? newer->to > older->to : newer->from < older->from)
+           ? newer
+           : older;
+}
+
 } // namespace
 
 status row_view::get(session& table, std::string_view key, std::string& buffer,
@@ -144,17 +162,46 @@ status row_view::get_from_table(session& table, const hashed_key& key,
   return result;
 }
 
+template <bool IsBackwards>
+status row_view::scan_kept(session& table, std::string_view from,
+                           std::string_view to, const visitor& visit) const {
+  auto scan_part
+    = [&](std::string_view first, std::string_view end, const visitor& f) {
+        return scan_merged<IsBackwards>(
+          {*active_, snapshot_, frozen_.get(), first, end}, table, f);
+      };
+  if (active_->drops.empty() && (!frozen_ || frozen_->drops.empty()))
+    return scan_part(from, to, visit);
+  auto goes_on = true;
+  const visitor watch = [&](std::string_view key, std::string_view value) {
+    return goes_on = visit(key, value);
+  };
+  // The visitor may change what the arguments refer to.
+  std::string first{from};
+  std::string end{to};
+  auto result = status::ok;
+  while (goes_on && result == status::ok && first < end) {
+    auto gap
+      = next_drop<IsBackwards>(*active_, snapshot_, frozen_.get(), first, end);
+    if (!gap)
+      return scan_part(first, end, visit);
+    if (IsBackwards ? gap->to < end : first < gap->from)
+      result = scan_part(IsBackwards ? gap->to : first,
+                         IsBackwards ? end : gap->from, watch);
+    (IsBackwards ? end : first) = IsBackwards ? gap->from : gap->to;
+  }
+  return result;
+}
+
 status row_view::scan(session& table, std::string_view from,
                       std::string_view to, const visitor& visit) const {
-  return scan_merged<false>({*active_, snapshot_, frozen_.get(), from, to},
-                            table, visit);
+  return scan_kept<false>(table, from, to, visit);
 }
 
 status row_view::scan_backwards(session& table, std::string_view from,
                                 std::string_view to,
                                 const visitor& visit) const {
-  return scan_merged<true>({*active_, snapshot_, frozen_.get(), from, to},
-                           table, visit);
+  return scan_kept<true>(table, from, to, visit);
 }
 
 row_buffer::row_buffer(uint64_t memtable_bytes,

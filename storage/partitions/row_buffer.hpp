@@ -40,6 +40,11 @@ public:
 private:
   friend class row_buffer;
 
+  /// Scans the parts of the range that lie between the dropped ones.
+  template <bool IsBackwards>
+  status scan_kept(session& table, std::string_view from, std::string_view to,
+                   const visitor& visit) const;
+
   std::shared_ptr<const memtable> active_;
   uint64_t snapshot_ = 0;
   /// May be null.
@@ -65,6 +70,12 @@ public:
 
   void write(const packed_row& row) {
     active_->write(row);
+  }
+  /// Deletes all rows of the range from later scans. The caller must never
+  /// again write a row in it, or get one.
+  void drop(std::string from, std::string to) {
+    active_->drops.add(
+      {std::move(from), std::move(to), active_->commits() + 1});
   }
   void commit() {
     active_->commit();

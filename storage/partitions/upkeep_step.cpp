@@ -1,23 +1,39 @@
 #include "covey/storage/partitions/upkeep_step.hpp"
 
+#include <algorithm>
+
 namespace covey::storage {
 
 namespace {
 
 constexpr size_t max_step_bytes = 1 << 20;
+/// A scan reads the values, too.
+constexpr size_t max_scanned_bytes = 8 * max_step_bytes;
+/// A drop costs the table a flush and a sync, like the markers of so many
+/// steps.
+constexpr size_t steps_per_drop = 4;
 
 using row_names = std::vector<std::pair<table_id, std::string>>;
+
+std::optional<dropped_range> next_drop(const upkeep_step& x,
+                                       std::string_view from) {
+  return x.rows ? x.rows->drops.first_in(from, {}, memtable::uncommitted)
+                : std::nullopt;
+}
 
 std::vector<packed_row> take_next_rows(upkeep_step& x) {
   std::vector<packed_row> result;
   memtable::reader reader{*x.rows, x.cursor};
   size_t bytes = 0;
+  auto gap = next_drop(x, x.cursor);
   for (packed_row row; reader.next(row);) {
+    if (gap && row.key >= gap->to)
+      gap = next_drop(x, row.key);
     if (result.size() >= x.max_rows || bytes >= max_step_bytes) {
       x.cursor = row.key;
       return result;
     }
-    if (!x.is_wanted(row.key))
+    if (!x.is_wanted(row.key) || (gap && row.key >= gap->from))
       continue;
     bytes += row.size();
     result.push_back(row);
@@ -29,8 +45,6 @@ std::vector<packed_row> take_next_rows(upkeep_step& x) {
 }
 
 status take_doomed_rows(upkeep_step& x, session& tables, row_names& out) {
-  // A scan reads the values, too.
-  constexpr size_t max_scanned_bytes = 8 * max_step_bytes;
   size_t bytes = 0;
   auto has_room = [&] {
     return out.size() < x.max_rows && bytes < max_scanned_bytes;
@@ -85,13 +99,15 @@ status write_patch(const row_patch& patch, shared_row_cache& cache,
   return status::ok;
 }
 
-status write_next_rows(upkeep_step& x, session& tables, bool skips_log) {
-  auto pace = tables.pace(partition_rows_table);
-  x.should_pause = x.rows && (pace.stopped || pace.bytes_per_second != 0);
-  auto written
-    = x.rows && !pace.stopped ? take_next_rows(x) : std::vector<packed_row>{};
-  auto accounts
-    = x.account ? x.account(tables, written) : upkeep_step::row_list{};
+upkeep_step::row_list account(const upkeep_step& x, session& tables,
+                              const std::vector<packed_row>& rows,
+                              const dropped_range* dropped = nullptr) {
+  return x.account ? x.account(tables, rows, dropped) : upkeep_step::row_list{};
+}
+
+status write_rows(const upkeep_step& x, session& tables, bool skips_log,
+                  std::vector<packed_row> written,
+                  const upkeep_step::row_list& accounts) {
   for (const auto& [key, value] : accounts)
     written.push_back({key, value, false});
   if (written.empty())
@@ -113,6 +129,100 @@ status write_next_rows(upkeep_step& x, session& tables, bool skips_log) {
     for (const auto& row : written)
       x.cache->refresh(row);
   return result;
+}
+
+/// The table's rows in the next dropped ranges of a memtable.
+struct dropped_rows {
+  std::vector<std::string> keys;
+  /// The first key that `keys` does not cover.
+  std::string end;
+  /// Set if this range alone has more rows than one step deletes.
+  std::optional<dropped_range> large;
+  status outcome = status::ok;
+};
+
+dropped_rows find_dropped_rows(const upkeep_step& x, session& tables) {
+  dropped_rows result{{}, x.drop_cursor, {}};
+  size_t bytes = 0;
+  auto has_room = [&] {
+    return result.keys.size() < steps_per_drop * x.max_rows
+           && bytes < max_scanned_bytes;
+  };
+  for (size_t ranges = 0; ranges < x.max_rows && has_room(); ++ranges) {
+    auto range = next_drop(x, result.end);
+    if (!range)
+      break;
+    range->from = std::max(range->from, result.end);
+    auto earlier = result.keys.size();
+    if (x.is_wanted(range->from))
+      result.outcome
+        = tables.scan(partition_rows_table, range->from, range->to,
+                      [&](std::string_view key, std::string_view value) {
+                        result.keys.emplace_back(key);
+                        bytes += value.size();
+                        return has_room();
+                      });
+    if (result.outcome == status::ok && has_room()) {
+      result.end = range->to;
+    } else if (earlier != 0) {
+      result.keys.resize(earlier);
+      result.outcome = status::ok;
+      break;
+    } else {
+      result.end
+        = result.keys.empty() ? range->from : result.keys.back() + '\0';
+      result.large = std::move(range);
+      break;
+    }
+  }
+  return result;
+}
+
+status drop_from_table(upkeep_step& x, session& tables, bool skips_log,
+                       const dropped_range& range) {
+  auto accounts = account(x, tables, {}, &range);
+  if (auto result = tables.drop_rows(range.from, range.to);
+      result != status::ok)
+    return result;
+  x.drop_cursor = range.to;
+  return write_rows(x, tables, skips_log, {}, accounts);
+}
+
+/// Drops a large range from the table. The others get deletion markers.
+status delete_dropped_rows(upkeep_step& x, session& tables, bool skips_log,
+                           const std::function<status()>& flush) {
+  auto found = find_dropped_rows(x, tables);
+  // Unreadable rows can get no markers.
+  if (found.large && (tables.may_drop_rows() || is_damage(found.outcome))) {
+    auto result = flush();
+    if (result == status::ok)
+      return drop_from_table(x, tables, skips_log, *found.large);
+    // A full disk still takes markers, which then free space.
+    if (result != status::disk_full)
+      return result;
+  }
+  if (found.outcome != status::ok)
+    return found.outcome;
+  std::vector<packed_row> markers;
+  markers.reserve(found.keys.size());
+  for (const auto& key : found.keys)
+    markers.push_back({key, {}, true});
+  x.drop_cursor = std::move(found.end);
+  return write_rows(x, tables, skips_log, markers, account(x, tables, markers));
+}
+
+status write_next_rows(upkeep_step& x, session& tables, bool skips_log,
+                       const std::function<status()>& flush) {
+  auto pace = tables.pace(partition_rows_table);
+  x.should_pause = x.rows && (pace.stopped || pace.bytes_per_second != 0);
+  if (!pace.stopped && next_drop(x, x.drop_cursor))
+    if (auto result = delete_dropped_rows(x, tables, skips_log, flush);
+        result != status::ok || next_drop(x, x.drop_cursor))
+      return result;
+  auto written
+    = x.rows && !pace.stopped ? take_next_rows(x) : std::vector<packed_row>{};
+  auto accounts = account(x, tables, written);
+  return write_rows(x, tables, skips_log, std::move(written), accounts);
 }
 
 status delete_next_rows(upkeep_step& x, session& tables) {
@@ -149,10 +259,16 @@ void upkeep_step::run(session& tables, upkeep_fence& fence) {
   auto skips_log
     = rows
       && rows->written_bytes() - rows->replaced_bytes() >= min_unlogged_bytes;
-  outcome = write_next_rows(next, tables, skips_log);
+  // An event loop that closes the fence must not wait for a flush.
+  auto flush = [&] {
+    lock.unlock();
+    auto result = tables.save_unlogged_rows();
+    lock.lock();
+    return fence.is_closed_ ? status::failed : result;
+  };
+  outcome = write_next_rows(next, tables, skips_log, flush);
   if (outcome == status::ok)
     outcome = delete_next_rows(next, tables);
-  // An event loop that closes the fence must not wait for the flush.
   lock.unlock();
   if (outcome != status::ok)
     return;

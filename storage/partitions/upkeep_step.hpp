@@ -48,15 +48,19 @@ struct upkeep_step {
   std::shared_ptr<const memtable> rows;
   /// The first row that is not written yet.
   std::string cursor;
+  /// The memtable's dropped ranges go first, and are gone up to this key.
+  std::string drop_cursor;
   /// With at least this many bytes, the memtable becomes a sorted run at once.
   /// A smaller one is cheaper to log than to keep in files of its own.
   uint64_t min_unlogged_bytes = 512 << 10;
   /// Rows for which it is false are skipped.
   std::function<bool(std::string_view key)> is_wanted;
   std::shared_ptr<shared_row_cache> cache;
-  /// May be empty. Is given the rows before they are written, and returns
-  /// further rows for the same table and transaction.
-  std::function<row_list(session&, const std::vector<packed_row>&)> account;
+  /// May be empty. Is given the rows before they are written, or a range before
+  /// it is dropped, and returns further rows for the same table.
+  std::function<row_list(session&, const std::vector<packed_row>&,
+                         const dropped_range*)>
+    account;
   /// Deleted in order. `run` leaves the ranges that remain. A damaged range
   /// waits for its repair.
   std::vector<key_range> doomed;

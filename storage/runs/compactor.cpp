@@ -25,6 +25,22 @@ constexpr uint64_t input_per_output = 8;
 
 } // namespace
 
+status drop_from_runs(compaction_context& context, session& trees,
+                      run_table& table, std::string_view from,
+                      std::string_view to) {
+  std::lock_guard<std::mutex> lock{context.manifest_mutex};
+  auto next = std::make_shared<run_set>(*table.view()->runs);
+  next->manifest.dropped.add(
+    {std::string{from}, std::string{to}, context.next_segment});
+  core::runs::forget_needless_drops(next->manifest);
+  if (auto saved = save_manifest(trees, table.id(), next->manifest);
+      saved != status::ok)
+    return saved;
+  context.sync();
+  table.publish(std::move(next), false);
+  return status::ok;
+}
+
 compactor::compactor(compaction_context& context,
                      std::unique_ptr<wiredtiger_session> session,
                      const std::atomic<bool>& stopping)
@@ -50,7 +66,7 @@ status compactor::flush(run_table& table) {
     return report(ENOSPC);
   merged_rows rows{session_->handle(), {}, {}};
   rows.add(*frozen);
-  segment_job job{{table.view()->runs, 0}};
+  segment_job job{context_.next_segment++, {table.view()->runs, 0}};
   auto result
     = produce(table, rows, job, [&job, next_log](core::runs::manifest& x) {
         x.first_log = next_log;
@@ -66,10 +82,11 @@ status compactor::flush(run_table& table) {
 
 status compactor::merge_step(run_table& table,
                              const core::runs::merge_plan& plan) {
-  auto view = table.view();
+  uint64_t output = 0;
+  auto view = begin_job(table, output);
   auto runs = view->runs;
   auto usable = usable_bytes(merge_reserve_divisor) / 2;
-  segment_job job{{runs, runs->manifest.runs.size() - plan.older}};
+  segment_job job{output, {runs, runs->manifest.runs.size() - plan.older}};
   // A merge that has next to nothing left to write ends, and frees its inputs.
   job.is_indivisible = usable < smallest_segment;
   if (job.is_indivisible) {
@@ -109,7 +126,8 @@ compactor::plan_rewrite(const run_table& table, uint64_t& cursor) {
 }
 
 status compactor::rewrite(run_table& table, uint64_t id) {
-  auto view = table.view();
+  uint64_t output = 0;
+  auto view = begin_job(table, output);
   // A crash can lose the unlogged rows of a memtable, so only a full disk lets
   // them replace anything.
   if (!context_.connection.disk_full)
@@ -120,7 +138,7 @@ status compactor::rewrite(run_table& table, uint64_t id) {
   merged_rows rows{session_->handle(), old.first_key, old.last_key + '\0'};
   rows.add(*view->runs, input);
   newer_keys replaced{session_->handle(), view, run, old.first_key};
-  segment_job job{{view->runs, run + 1, session_->handle()}};
+  segment_job job{output, {view->runs, run + 1, session_->handle()}};
   job.byte_limit = usable_bytes(rewrite_reserve_divisor);
   job.is_indivisible = true;
   job.replaced = &replaced;
@@ -137,21 +155,27 @@ void compactor::remove_retired_files() {
     retired_.remove_unread(session_->handle());
 }
 
+std::shared_ptr<const table_view> compactor::begin_job(const run_table& table,
+                                                       uint64_t& id) {
+  std::lock_guard<std::mutex> lock{context_.manifest_mutex};
+  id = context_.next_segment++;
+  return table.view();
+}
+
 status compactor::produce(run_table& table, merged_rows& rows, segment_job& job,
                           const manifest_change& change) {
-  auto id = context_.next_segment++;
-  int code = write_segment(table.id(), id, rows, job);
+  int code = write_segment(table.id(), rows, job);
   if (code == 0)
     code = install(table, job, change);
   if (code != 0)
-    retired_.add(segment_uri(table.id(), id));
+    retired_.add(segment_uri(table.id(), job.id));
   return report(code);
 }
 
-int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
+int compactor::write_segment(table_id table, merged_rows& rows,
                              segment_job& job) {
   segment_writer writer{context_.connection.files, session_->handle(),
-                        context_.options, table, id};
+                        context_.options, table, job.id};
   bool first = true;
   for (packed_row row; rows.next(row); first = false) {
     if (stopping_.load(std::memory_order_relaxed))
@@ -190,6 +214,7 @@ int compactor::install(run_table& table, const segment_job& job,
   auto old = table.view()->runs;
   next->manifest = old->manifest;
   change(next->manifest);
+  core::runs::forget_needless_drops(next->manifest);
   core::runs::check_change(old->manifest, next->manifest);
   if (auto saved = save_manifest(*session_, table.id(), next->manifest);
       saved != status::ok)

@@ -31,6 +31,11 @@ struct compaction_context {
   std::atomic<uint64_t> failures{0};
 };
 
+/// Hides the rows that the table's segments have in a range, durably.
+status drop_from_runs(compaction_context& context, session& trees,
+                      run_table& table, std::string_view from,
+                      std::string_view to);
+
 /// Used by one thread. Every call either changes the manifest durably or
 /// changes nothing, and can be repeated after a failure.
 class compactor {
@@ -66,8 +71,10 @@ public:
 
 private:
   struct segment_job {
-    explicit segment_job(older_keys keys) : older(std::move(keys)) {}
+    segment_job(uint64_t output_id, older_keys keys)
+      : id(output_id), older(std::move(keys)) {}
 
+    uint64_t id;
     /// Markers of other keys are dropped.
     older_keys older;
     uint64_t byte_limit = UINT64_MAX;
@@ -82,11 +89,14 @@ private:
 
   using manifest_change = std::function<void(core::runs::manifest&)>;
 
+  /// The view to read, and the id of the output. A range that is dropped after
+  /// the view was taken hides the output too.
+  std::shared_ptr<const table_view> begin_job(const run_table& table,
+                                              uint64_t& id);
   /// Writes a segment, and then commits and publishes the changed manifest.
   status produce(run_table& table, merged_rows& rows, segment_job& job,
                  const manifest_change& change);
-  int write_segment(table_id table, uint64_t id, merged_rows& rows,
-                    segment_job& job);
+  int write_segment(table_id table, merged_rows& rows, segment_job& job);
   int install(run_table& table, const segment_job& job,
               const manifest_change& change);
   /// Free disk space above the given fraction of `storage.min-free-mb`.

@@ -86,7 +86,9 @@ measure_garbage(WT_SESSION* session, const table_view& view, uint64_t& cursor) {
       continue;
     uint64_t dead = 0;
     for (const auto& key : summary->samples())
-      if (key >= runs[run].from && is_replaced_row(session, view, run, key))
+      if (key >= runs[run].from
+          && (view.runs->manifest.hiding(*info, key) != nullptr
+              || is_replaced_row(session, view, run, key)))
         ++dead;
     result.push_back(
       {info->id, info->bytes,

@@ -7,6 +7,7 @@
 #include "covey/storage/engine.hpp"
 #include "covey/storage/runs/block_arena.hpp"
 #include "covey/storage/runs/key_sorter.hpp"
+#include "covey/storage/runs/memtable_drops.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -113,6 +114,9 @@ public:
   uint64_t written_markers() const {
     return written_markers_;
   }
+
+  /// Only a `row_buffer` has any. `find` and `reader` do not look at them.
+  memtable_drops drops;
 
 private:
   static std::optional<packed_row> row_at(const entry& x, uint64_t snapshot);

@@ -73,13 +73,19 @@ public:
       skips_damage_(skips_damage), damage_number_(damage_number) {}
 
   int next(packed_row& out) override {
-    if (rest_.empty())
-      if (int code = read_chunk(); code != 0) {
-        out = {position_, {}};
-        return code;
-      }
-    if (!core::runs::take_row(rest_, out))
-      return WT_TRY_SALVAGE;
+    for (;;) {
+      if (rest_.empty())
+        if (int code = read_chunk(); code != 0) {
+          out = {position_, {}};
+          return code;
+        }
+      if (!core::runs::take_row(rest_, out))
+        return WT_TRY_SALVAGE;
+      if (gap_ == nullptr || out.key < gap_->from)
+        break;
+      leave_gap(run_.segments[segment_]);
+      rest_ = {};
+    }
     if (rest_.empty())
       position_.assign(out.key).push_back('\0');
     return 0;
@@ -87,6 +93,11 @@ public:
 
 private:
   static constexpr size_t max_chunk_bytes = 256 << 10;
+
+  /// The next segment may be newer than the dropped range.
+  void leave_gap(const core::runs::segment_info& info) {
+    position_ = std::min(gap_->to, info.last_key + '\0');
+  }
 
   int read_chunk() {
     while (segment_ < run_.segments.size()) {
@@ -98,6 +109,11 @@ private:
       position_ = std::max(position_, info.first_key);
       if (!to_.empty() && position_ >= to_)
         break;
+      gap_ = set_.manifest.next_hiding(info, position_);
+      if (gap_ != nullptr && gap_->from <= position_) {
+        leave_gap(info);
+        continue;
+      }
       const auto& file = *set_.files.at(info.id);
       if (auto range = file.damage().at(position_)) {
         if (int code = error_in(*range, damage_number_);
@@ -130,6 +146,8 @@ private:
   size_t chunk_bytes_ = 0;
   chunk_buffer chunk_;
   std::string_view rest_;
+  /// The next dropped range of the current segment.
+  const dropped_range* gap_ = nullptr;
 };
 
 /// Reads a run block by block, the greatest key first.
@@ -165,6 +183,11 @@ private:
       }
       if (info.ends_before(end_))
         end_.assign(info.last_key).push_back('\0');
+      if (const auto* gap = set_.manifest.dropped.before(end_);
+          gap != nullptr && end_ <= gap->to && info.id < gap->mark) {
+        end_ = std::max(gap->from, info.first_key);
+        continue;
+      }
       const auto& file = *set_.files.at(info.id);
       if (auto range = file.damage().before(end_)) {
         if (int code = error_in(*range, damage_number_); code != 0)
@@ -180,11 +203,19 @@ private:
       std::string_view rest = block_.bytes;
       for (packed_row row; core::runs::take_row(rest, row);)
         rows_.push_back(row);
-      if (!rows_.empty()) {
-        end_ = rows_.front().key;
-        return 0;
+      if (rows_.empty()) {
+        --segments_;
+        continue;
       }
-      --segments_;
+      end_ = rows_.front().key;
+      auto is_hidden = [&](const packed_row& row) {
+        return set_.manifest.hiding(info, row.key) != nullptr;
+      };
+      if (!set_.manifest.dropped.empty())
+        rows_.erase(std::remove_if(rows_.begin(), rows_.end(), is_hidden),
+                    rows_.end());
+      if (!rows_.empty())
+        return 0;
     }
     return WT_NOTFOUND;
   }

@@ -14,8 +14,9 @@ class row_session final : public session {
 public:
   using visitor = std::function<bool(std::string_view, std::string_view)>;
 
-  row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows)
-    : trees_(std::move(trees)), rows_(rows) {}
+  row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
+              compaction_context* context)
+    : trees_(std::move(trees)), rows_(rows), context_(context) {}
 
   status begin() override {
     return trees_->begin();
@@ -41,6 +42,19 @@ public:
 
   status save_unlogged_rows() override {
     return rows_.table().await_flush();
+  }
+
+  bool may_drop_rows() override {
+    // Every flush and merge writes the list.
+    constexpr size_t max_ranges = 4096;
+    return context_ != nullptr
+           && rows_.table().view()->runs->manifest.dropped.size() < max_ranges;
+  }
+
+  status drop_rows(std::string_view from, std::string_view to) override {
+    return context_ == nullptr
+             ? status::failed
+             : drop_from_runs(*context_, *trees_, rows_.table(), from, to);
   }
 
   void skip_damage(bool skips) override {
@@ -214,6 +228,7 @@ private:
 
   std::unique_ptr<wiredtiger_session> trees_;
   shared_rows& rows_;
+  compaction_context* context_;
   transaction open_;
   bool skips_damage_ = false;
   std::string buffer_;
@@ -222,8 +237,9 @@ private:
 } // namespace
 
 std::unique_ptr<session>
-make_row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows) {
-  return std::make_unique<row_session>(std::move(trees), rows);
+make_row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
+                 compaction_context* context) {
+  return std::make_unique<row_session>(std::move(trees), rows, context);
 }
 
 } // namespace covey::storage

@@ -104,6 +104,9 @@ failure run_store::add_table(store_state state, table_id id,
   if (const auto& files = found.view.runs->files;
       !files.empty() && files.rbegin()->first >= context_.next_segment)
     context_.next_segment = files.rbegin()->first + 1;
+  found.view.runs->manifest.dropped.for_each([this](const dropped_range& x) {
+    context_.next_segment = std::max<uint64_t>(context_.next_segment, x.mark);
+  });
   out = std::make_unique<run_table>(id, std::move(found.view), found.log,
                                     memtable_limit_of(context_.options, id),
                                     [&threads] {
@@ -145,7 +148,7 @@ std::unique_ptr<session> run_store::open_session() {
 }
 
 std::unique_ptr<session> run_store::open_partition_session() {
-  return make_row_session(open_trees(), rows_.value());
+  return make_row_session(open_trees(), rows_.value(), &context_);
 }
 
 std::unique_lock<std::mutex> run_store::lock_if_full(std::mutex& mutex) const {
@@ -202,6 +205,8 @@ bool run_store::rewrite_segment(compactor& merger, run_table& table) {
                 : std::nullopt;
   watch.rewrite_space = plan ? plan->rewrite_space() : 0;
   auto id = plan ? plan->id : table.view()->runs->find_repaired_segment();
+  if (!id)
+    id = table.view()->runs->find_dropped_segment();
   if (!id || !watch.may_rewrite(now))
     return false;
   if (merger.rewrite(table, *id) == status::ok)

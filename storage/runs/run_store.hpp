@@ -88,7 +88,7 @@ private:
   bool flush_tables(thread_pair& threads);
   bool merge_tables(thread_pair& threads);
   bool merge_table(thread_pair& threads, run_table& table);
-  /// The segment that a full disk or a repair needs rewritten, if any.
+  /// The segment that a full disk, a repair or a drop needs rewritten, if any.
   bool rewrite_segment(compactor& merger, run_table& table);
   bool clean_table(thread_pair& threads, run_table& table,
                    const core::runs::table_condition& condition);

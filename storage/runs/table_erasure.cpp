@@ -10,7 +10,7 @@ bool may_have_garbage(const core::runs::manifest& x) {
   auto has_markers = [](const core::runs::segment_info& info) {
     return info.marker_bytes != 0;
   };
-  return x.runs.size() > 1
+  return x.runs.size() > 1 || !x.dropped.empty()
          || (x.runs.size() == 1
              && std::any_of(x.runs[0].segments.begin(),
                             x.runs[0].segments.end(), has_markers));

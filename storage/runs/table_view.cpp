@@ -29,6 +29,7 @@ run_set::candidate(const core::runs::run_info& run, std::string_view key,
     return nullptr;
   const auto& info = run.segments[index];
   return key >= info.first_key && files.at(info.id)->may_contain(key_hash)
+             && manifest.hiding(info, key) == nullptr
            ? &info
            : nullptr;
 }
@@ -70,6 +71,27 @@ std::optional<uint64_t> run_set::find_repaired_segment() const {
   return std::nullopt;
 }
 
+std::optional<uint64_t> run_set::find_dropped_segment() const {
+  for (const auto& run : manifest.runs)
+    for (const auto& info : run.segments) {
+      const auto* first = manifest.next_hiding(info, info.first_key);
+      if (first == nullptr)
+        continue;
+      if (first->from <= info.first_key && info.last_key < first->to)
+        return info.id;
+      const auto& file = *files.at(info.id);
+      if (file.is_damaged() || !file.summary())
+        continue;
+      const auto& keys = file.summary()->samples();
+      size_t hidden = 0;
+      for (const auto& key : keys)
+        hidden += manifest.hiding(info, key) != nullptr ? 1 : 0;
+      if (2 * hidden > keys.size())
+        return info.id;
+    }
+  return std::nullopt;
+}
+
 std::optional<packed_row> table_view::find_in_memory(std::string_view key,
                                                      uint64_t snapshot) const {
   auto row = active->find(key, snapshot);
@@ -99,7 +121,8 @@ core::runs::garbage_estimate table_view::estimate_garbage() const {
       auto tested = (keys.size() + stride - 1) / stride;
       auto weight = (info.bytes - info.marker_bytes) / tested;
       for (size_t i = 0; i < keys.size(); i += stride)
-        if (is_in_newer_run(*runs, run, keys[i]))
+        if (runs->manifest.hiding(info, keys[i]) != nullptr
+            || is_in_newer_run(*runs, run, keys[i]))
           result.in_runs += weight;
         else if (active->find(keys[i], active->commits()))
           result.after_flush += weight;

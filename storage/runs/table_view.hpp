@@ -30,6 +30,8 @@ struct run_set {
   size_t readable_runs() const;
   /// A damaged segment that can now be rewritten, if there is one.
   std::optional<uint64_t> find_repaired_segment() const;
+  /// A segment that dropped ranges hide for the most part, if there is one.
+  std::optional<uint64_t> find_dropped_segment() const;
 };
 
 struct table_view {

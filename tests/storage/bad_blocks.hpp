@@ -39,6 +39,12 @@ public:
       if (x.table == table)
         x.keys.erase(key);
   }
+  void note_drop(table_id table, std::string_view from, std::string_view to) {
+    for (auto& x : all_)
+      if (x.table == table)
+        x.keys.erase(x.keys.lower_bound(std::string{from}),
+                     x.keys.lower_bound(std::string{to}));
+  }
   /// The outcome of a get.
   status read(table_id table, const std::string& key) {
     for (auto& x : all_)

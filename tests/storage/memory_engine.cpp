@@ -216,6 +216,25 @@ public:
     return status::ok;
   }
 
+  bool may_drop_rows() override {
+    return true;
+  }
+
+  status drop_rows(std::string_view from, std::string_view to) override {
+    COVEY_CHECK(!active_);
+    guard lock{state_->mutex};
+    const auto& rows = state_->committed[partition_rows_table];
+    change_set deletes;
+    for (auto i = rows.lower_bound(std::string{from});
+         i != rows.end() && i->first < to; ++i)
+      deletes[{partition_rows_table, i->first}];
+    state_->used_bytes += write_to(state_->committed, deletes);
+    state_->damage.note_drop(partition_rows_table, from, to);
+    state_->unflushed.push_back(std::move(deletes));
+    state_->flush();
+    return status::ok;
+  }
+
   void skip_damage(bool skips) override {
     skips_damage_ = skips;
   }

@@ -100,6 +100,9 @@ inline constexpr std::string_view request_deadlines = "t";
 inline constexpr std::string_view inherited_requests = "w";
 /// Followed by a prefix whose rows are to be deleted.
 inline constexpr std::string_view garbage = "g";
+/// Followed by a prefix of user data that is never written again. The effect is
+/// not stored: it deletes all rows with that prefix.
+inline constexpr std::string_view drop = "x";
 inline constexpr std::string_view pins = "p";
 inline constexpr std::string_view undo = "u";
 inline constexpr std::string_view feed_state = "b";
@@ -118,7 +121,8 @@ static_assert(
       totals,        sessions,           settings,  requests, request_lists,
       request_clock, request_deadlines,  garbage,   pins,     undo,
       feed_state,    feed_chunks,        range,     size,     intents,
-      merge,         inherited_requests, data_size, all_data, standby_mark};
+      merge,         inherited_requests, data_size, all_data, standby_mark,
+      drop};
     for (size_t i = 0; i < kinds.size(); ++i)
       for (size_t j = 0; j < i; ++j)
         if (kinds[i] == kinds[j])

@@ -27,6 +27,12 @@ range_copy::range_copy(leader_rows& rows, const execution_context& context,
   rows_.set_observer([this](std::string_view row, const auto& value) {
     note_change(row, value);
   });
+  // The scan still finds the rows of a drop that is not applied yet.
+  rows_.reader().scan(row_key::drop, prefix_end(std::string{row_key::drop}),
+                      [this](std::string_view row, std::string_view) {
+                        note_drop(row.substr(1));
+                        return true;
+                      });
 }
 
 range_copy::~range_copy() {
@@ -61,10 +67,22 @@ bool range_copy::is_behind_scan(std::string_view row) const {
   return false;
 }
 
+void range_copy::note_drop(std::string_view prefix) {
+  auto row = std::string{row_key::garbage}.append(prefix);
+  if (auto bytes = copied_row_overhead + row.size();
+      prefix.rfind(sections_.front(), 0) == 0
+      && changed_.emplace(row, bytes).second)
+    changed_bytes_ += bytes;
+}
+
 void range_copy::note_change(std::string_view row,
                              const std::optional<std::string>& value) {
-  // The target lets request IDs expire by itself.
-  auto is_forgotten = !value && row.front() == row_key::requests.front();
+  if (row.front() == row_key::drop.front())
+    return note_drop(row.substr(1));
+  // The target lets request IDs expire, and sweeps its garbage, by itself.
+  auto is_forgotten = !value
+                      && (row.front() == row_key::requests.front()
+                          || row.front() == row_key::garbage.front());
   if (has_overflowed_ || is_forgotten || !is_behind_scan(row)
       || is_foreign_expiry(row)
       || is_planted(planted_, raft::planted_bug::drop_changes_in_split))
@@ -88,7 +106,9 @@ void range_copy::note_change(std::string_view row,
 void range_copy::add_changes(std::string& effects, size_t max_bytes) {
   for (size_t bytes = 0; !changed_.empty() && bytes < max_bytes;) {
     auto x = changed_.extract(changed_.begin());
-    auto value = rows_.reader().get(x.key());
+    auto value = x.key().front() == row_key::garbage.front()
+                   ? std::optional{std::string_view{}}
+                   : rows_.reader().get(x.key());
     append_effect(effects, x.key(),
                   value && is_copied(x.key(), *value) ? value : std::nullopt);
     bytes += x.mapped();

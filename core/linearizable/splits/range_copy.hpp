@@ -50,6 +50,8 @@ private:
   bool is_foreign_expiry(std::string_view row) const;
   bool is_copied(std::string_view row, std::string_view value) const;
   bool is_behind_scan(std::string_view row) const;
+  /// The target may have rows with this prefix, so it gets it as garbage.
+  void note_drop(std::string_view prefix);
   void note_change(std::string_view row,
                    const std::optional<std::string>& value);
 

@@ -36,7 +36,11 @@ public:
   }
   void apply(std::string_view effects) {
     for_each_effect(effects, [this](std::string_view key, auto value) {
-      if (value)
+      if (std::string prefix{key.substr(1)};
+          key.front() == row_key::drop.front())
+        rows.erase(rows.lower_bound(prefix),
+                   rows.lower_bound(prefix_end(prefix)));
+      else if (value)
         rows[std::string{key}] = *value;
       else
         rows.erase(std::string{key});

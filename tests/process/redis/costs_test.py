@@ -6,7 +6,9 @@ import tempfile
 import time
 
 from tests.harness import skips
-from tests.harness.linearizable_case import DEFAULT, LWW, SHARDED, BlockingCase
+from tests.harness.cluster import wait_until
+from tests.harness.linearizable_case import (
+    DEFAULT, LWW, SHARDED, WAIT_SECONDS, BlockingCase, wait_until_served)
 from tests.harness.redis_case import redis
 
 LARGEST = 128 << 20
@@ -45,6 +47,35 @@ class SyncsTest(BlockingCase):
         self.client("n2").rpush("burst", *range(200))
         self.assertEqual([int(x.read()[1]) for x in waiters], list(range(200)))
         self.assertLess(self.syncs() - before, 40)
+
+
+class DeletionTest(BlockingCase):
+    def wait_for_usage(self, least, most):
+        def is_within():
+            listed = json.loads(self.done(self.cluster.covey("keyspace", "list", "--json")))
+            usage = next(x["usage"] for x in listed["keyspaces"] if x["name"] == "default")
+            return least < usage["bytes"] < most
+
+        wait_until(is_within, WAIT_SECONDS, f"the keyspace has {least} to {most} bytes")
+
+    def test_a_deleted_collection_is_not_logged_row_by_row(self):
+        client = self.client()
+        for key, length in ("before", 1000), ("large", 100_000), ("after", 1000):
+            for first in range(0, length, 1000):
+                client.rpush(key, *(f"{i:050}" for i in range(first, first + 1000)))
+        self.wait_for_usage(5_000_000, 20_000_000)
+        before = self.cluster.statistic("n1", "engine.log_written_bytes")
+        client.delete("large")
+        self.wait_for_usage(100_000, 300_000)
+        # The keys of the rows alone have 2 MB.
+        self.assertLess(self.cluster.statistic("n1", "engine.log_written_bytes") - before, 1 << 20)
+        self.cluster.kill_all()
+        self.cluster.start()
+        wait_until_served(self.ports["n2"])
+        client = self.client("n2")
+        self.assertEqual(sorted(client.keys()), ["after", "before"])
+        for key in "before", "after":
+            self.assertEqual(client.lrange(key, 0, -1), [f"{i:050}" for i in range(1000)])
 
 
 class BulkTest(BlockingCase):

@@ -64,6 +64,12 @@ public:
     override {
     return inner_->scan_backwards(table, from, to, visit);
   }
+  bool may_drop_rows() override {
+    return inner_->may_drop_rows();
+  }
+  status drop_rows(std::string_view from, std::string_view to) override {
+    return inner_->drop_rows(from, to);
+  }
   void skip_damage(bool skips) override {
     inner_->skip_damage(skips);
   }

@@ -321,6 +321,25 @@ CAF_TEST(a new leader of the source restarts the copy) {
   CAF_CHECK(copy() == outcome::restart);
 }
 
+CAF_TEST(
+  a collection that is dropped at any time leaves no rows in the target) {
+  for (int steps = 0; steps < 25; ++steps) {
+    fixture x;
+    line push{"rpush", moving};
+    push.resize(100, "element");
+    run_line(x.source, push);
+    x.fill(20);
+    for (int i = 0; i < steps; ++i)
+      x.step();
+    if (run_line(x.source, {"del", moving}).status != operation_status::ok)
+      continue;
+    // The copy may start before the drop is applied.
+    x.source.leader->do_chores(x.source.context, 50);
+    x.publish();
+    CAF_CHECK_EQUAL(data_rows(x.source, 'e') + data_rows(x.target, 'e'), 0U);
+  }
+}
+
 CAF_TEST(a flush restarts the copy) {
   fill(100);
   for (int i = 0; i < 5; ++i)
