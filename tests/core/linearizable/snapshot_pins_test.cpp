@@ -125,6 +125,19 @@ CAF_TEST(pins keep their instant through writes and sweeps and failovers) {
                   0u);
 }
 
+CAF_TEST(a pin keeps a gap of a list that is filled later) {
+  line push{"rpush", "l"};
+  for (int i = 0; i < 1000; ++i)
+    push.push_back(std::to_string(i));
+  call(push);
+  call({"lrem", "l", "1", "500"});
+  auto expected = read_all(0);
+  CAF_CHECK_EQUAL(expected.size(), 999U);
+  pin(1);
+  call({"linsert", "l", "before", "501", "later"});
+  CAF_CHECK(read_all(1) == expected);
+}
+
 CAF_TEST(deleted and flushed data stays until the pin is released) {
   add_members("s", 0, 5000);
   call({"set", "k", "v"});

@@ -55,6 +55,9 @@ void row_list::read(
   if (count >= min_scanned)
     db_.scan_rows(row_at(first), row_at(first + count),
                   [&](std::string_view key, std::string_view row) {
+                    // Under a pin, a row that was added later is empty.
+                    if (row.empty())
+                      return true;
                     auto position
                       = byte_reader{key.substr(key.size() - 8)}.u64();
                     if (position != expected)
