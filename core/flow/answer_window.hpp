@@ -24,8 +24,10 @@ public:
   }
   void sent(uint64_t bytes, uint64_t now) {
     // Only from now on could it be taken.
-    if (under_way() == 0)
+    if (under_way() == 0) {
       moved_ = now;
+      first_bytes_ = bytes;
+    }
     sent_ += bytes;
   }
   void taken(uint64_t total, uint64_t now) {
@@ -38,9 +40,10 @@ public:
   uint64_t under_way() const {
     return sent_ - taken_;
   }
-  /// Not even refusals may follow: twice the limit is under way.
+  /// Not even refusals may follow: twice the limit is under way, or the limit
+  /// beside something larger that went alone.
   bool overrun() const {
-    return under_way() > 2 * max_bytes_;
+    return under_way() > max_bytes_ + std::max(max_bytes_, first_bytes_);
   }
   /// At least half of the limit is under way, and nothing of it was taken for
   /// longer than `patience`.
@@ -57,6 +60,8 @@ private:
   uint64_t sent_ = 0;
   uint64_t taken_ = 0;
   uint64_t moved_ = 0;
+  /// Of the last thing that was sent while nothing was under way.
+  uint64_t first_bytes_ = 0;
 };
 
 } // namespace covey::core

@@ -144,13 +144,23 @@ CAF_TEST(a window is stalled when nothing of much was taken for long) {
 
 CAF_TEST(a window is overrun at twice its limit) {
   answer_window window{100};
-  window.sent(200, 0);
+  window.sent(100, 0);
+  window.sent(100, 0);
   CAF_CHECK(!window.overrun());
   window.sent(1, 0);
   CAF_CHECK(window.overrun());
   window.reset();
   CAF_CHECK_EQUAL(window.under_way(), 0u);
   CAF_CHECK(!window.overrun());
+}
+
+CAF_TEST(a large answer that goes alone does not overrun a window) {
+  answer_window window{100};
+  window.sent(1000, 0);
+  window.sent(100, 0);
+  CAF_CHECK(!window.overrun());
+  window.sent(1, 0);
+  CAF_CHECK(window.overrun());
 }
 
 CAF_TEST(answers leave half of a link to requests) {
