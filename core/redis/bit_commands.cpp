@@ -13,6 +13,8 @@ namespace {
 
 constexpr const char* bad_bit
   = "ERR bit offset is not an integer or out of range";
+constexpr const char* bit_above_limit
+  = "ERR bit offset is not an integer or out of range (limits.value-bytes)";
 
 std::optional<size_t> offset_of(std::string_view text) {
   auto result = to_integer(text);
@@ -48,7 +50,7 @@ reply setbit(const command_call& x) {
   if (to != "0" && to != "1")
     return reply::error("ERR bit is not an integer or out of range");
   if (*bit / 8 >= x.context.max_value_bytes)
-    return reply::error(bad_bit);
+    return reply::error(bit_above_limit);
   auto byte = x.state.read(*bit / 8, 1);
   byte.resize(1);
   auto before = bit_at(byte, *bit % 8);
@@ -373,7 +375,7 @@ reply bitfield(const command_call& x) {
   auto limit = std::max(x.state.size(), x.context.max_value_bytes);
   for (const auto& step : steps)
     if (step.what != field_step::verb::get && step.end() > limit)
-      return reply::error(bad_bit);
+      return reply::error(bit_above_limit);
   auto is_new = !x.state.value;
   std::vector<reply> result;
   result.reserve(steps.size());

@@ -10,8 +10,12 @@ namespace covey::core {
 
 namespace {
 
-constexpr const char* too_long
-  = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
+/// Beyond 512 MB, the text is that of Redis, and no setting helps.
+reply refuse_length(uint64_t bytes) {
+  return reply::error(
+    std::string{"ERR string exceeds maximum allowed size "}
+    + (bytes > 512 << 20 ? "(proto-max-bulk-len)" : "(limits.value-bytes)"));
+}
 
 /// What commands take that do not look into the value.
 constexpr auto any = std::nullopt;
@@ -170,8 +174,9 @@ reply strlen(const command_call& x) {
 }
 
 reply append(const command_call& x) {
-  if (x.state.size() + x.arguments[2].size() > x.context.max_value_bytes)
-    return reply::error(too_long);
+  if (auto end = x.state.size() + x.arguments[2].size();
+      end > x.context.max_value_bytes)
+    return refuse_length(end);
   x.state.write(x.state.size(), x.arguments[2]);
   return reply::integer(length_of(x.state));
 }
@@ -196,7 +201,7 @@ reply setrange(const command_call& x) {
     return reply::integer(length_of(x.state));
   auto end = static_cast<uint64_t>(*offset) + part.size();
   if (end > x.context.max_value_bytes)
-    return reply::error(too_long);
+    return refuse_length(end);
   x.state.write(static_cast<size_t>(*offset), part);
   return reply::integer(length_of(x.state));
 }

@@ -73,7 +73,7 @@ CAF_TEST(strings) {
   CAF_CHECK_EQUAL(run("strlen"), "5");
   CAF_CHECK_EQUAL(run("setrange 100 x"),
                   "ERR string exceeds maximum allowed size "
-                  "(proto-max-bulk-len)");
+                  "(limits.value-bytes)");
   CAF_CHECK_EQUAL(run("delifeq no"), "0");
   CAF_CHECK_EQUAL(run("getdel"), std::string("\"def\0x\"", 7));
   CAF_CHECK_EQUAL(run("type"), "none");
