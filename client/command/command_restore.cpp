@@ -394,8 +394,10 @@ int restore_run::run() {
   if (is_in_use_ || opts_.adds_missing_keys)
     settings.guard_data();
   // Nothing has been written so far.
-  if (uses_description_)
+  if (uses_description_) {
     settings.protect();
+    settings.raise_limits();
+  }
   auto result = restore_keyspaces(settings, status);
   // A quota could keep --continue from restoring the rest.
   if (!is_complete_) {

@@ -5,8 +5,10 @@
 #include "covey/client/description/data_guard.hpp"
 #include "covey/client/description/member_tls.hpp"
 #include "covey/core/base/base64.hpp"
+#include "covey/core/base/text.hpp"
 #include "covey/core/cluster/access/restored_users.hpp"
 #include "covey/core/cluster/access/retired_secrets.hpp"
+#include "covey/core/cluster/ring/cluster_limits.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/network/password.hpp"
 
@@ -191,6 +193,7 @@ void protect_standby(const common_arguments& opts, client& kv,
   // Otherwise the promotion requires access control.
   if (restore.has_users())
     restore.protect();
+  restore.raise_limits();
 }
 
 std::string description_restore::open(const saved_description& saved) {
@@ -370,6 +373,36 @@ void description_restore::protect() {
         + (error.code == errc::change_refused ? way_without_users : ""),
       error.code};
   restored_ = std::move(restored);
+}
+
+void description_restore::raise_limits() {
+  failure error;
+  auto plan
+    = rules_.is_source ? std::nullopt : cluster_plan::begin(opts_, kv_, error);
+  if (!plan)
+    return;
+  // The cluster does not store a limit that has its default.
+  auto present = plan->epoch().settings;
+  wire::StatusRequest request;
+  request.set_settings(true);
+  auto node = kv_.status(opts_.request, request);
+  for (const auto& x : node.settings())
+    present.emplace(x.name(), x.value());
+  core::cluster_settings raised;
+  for (const auto& [name, saved] : wanted_.settings)
+    if (core::is_cluster_limit(name)
+        && core::to_integer(saved.value) > core::to_integer(present[name]))
+      raised[name] = saved.value;
+  if (raised.empty())
+    return;
+  auto why = plan->set_settings(raised);
+  if (why.empty())
+    why = plan->send(opts_, kv_, print_restored_step).text;
+  if (!why.empty())
+    print_warning(
+      "restore",
+      "the saved limits are not restored, so large values may be refused: "
+        + why);
 }
 
 void description_restore::plan_own_user(cluster_plan& plan) const {

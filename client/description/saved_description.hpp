@@ -59,6 +59,9 @@ public:
   /// data. The user of this command is an administrator until `finish`. Throws
   /// `tool_error` if the cluster would be more open than the saved one.
   void protect();
+  /// Raises the limits on keys and values that are lower than the saved ones,
+  /// so call it before the data. It only warns if it cannot.
+  void raise_limits();
   /// For a cluster that has keys which this restore has not written: `finish`
   /// then leaves out the settings that would delete or hide any.
   void guard_data() {

@@ -8,7 +8,7 @@ import time
 from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.linearizable_case import (
-    DEFAULT, LWW, SHARDED, WAIT_SECONDS, BlockingCase, wait_until_served)
+    DEFAULT, KEYSPACES, LWW, SHARDED, WAIT_SECONDS, BlockingCase, wait_until_served)
 from tests.harness.redis_case import redis
 
 LARGEST = 128 << 20
@@ -117,6 +117,19 @@ class BulkTest(BlockingCase):
 class LargestValueTest(BlockingCase):
     size = 1
     knobs = {"limits.value-bytes": LARGEST}
+
+    def test_a_restore_brings_the_limit_that_its_values_need(self):
+        client = redis.Redis("127.0.0.1", self.ports["n1"], DEFAULT, socket_timeout=120)
+        self.addCleanup(client.close)
+        client.flushdb()
+        client.set("string", b"x" * (40 << 20))
+        other = self.start_cluster(1, {"default": KEYSPACES["default"]})
+        with tempfile.TemporaryDirectory() as folder:
+            self.done(self.cluster.covey("--timeout-ms", "60000", "backup", folder, "--rate", "9999"))
+            self.done(other.covey("--timeout-ms", "60000", "restore", folder))
+        value = self.done(other.covey("--timeout-ms", "60000", "get", "string"))
+        self.assertEqual(len(value), 40 << 20)
+        self.assertNotIn("not reading its responses", other["n1"].log_text())
 
     def test_the_largest_values_are_stored_read_and_restored(self):
         client = redis.Redis("127.0.0.1", self.ports["n1"], DEFAULT, socket_timeout=120)
