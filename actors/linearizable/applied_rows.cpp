@@ -32,7 +32,7 @@ bool applied_rows::apply(uint32_t space, std::string_view effects,
     effects, [&](std::string_view key, std::optional<std::string_view> value) {
       ++rows;
       if (key.rfind(core::row_key::drop, 0) == 0)
-        drop(space, std::string{key.substr(1)});
+        drop(space, std::string{key.substr(1)}, value.value_or(""));
       else if (end.empty() || key < end)
         buffer_.write(
           {partition_key::row(space, key, key_), value.value_or(""), !value});
@@ -43,8 +43,9 @@ bool applied_rows::apply(uint32_t space, std::string_view effects,
   return is_valid;
 }
 
-void applied_rows::drop(uint32_t space, const std::string& prefix) {
-  auto end = core::prefix_end(prefix);
+void applied_rows::drop(uint32_t space, const std::string& prefix,
+                        std::string_view bound) {
+  auto end = bound.empty() ? core::prefix_end(prefix) : std::string{bound};
   buffer_.drop(partition_key::row(space, prefix),
                partition_key::row(space, end));
   patcher_.note_drop(space, prefix, end);
@@ -118,7 +119,7 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     step->doomed.swap(*deleting_);
   step->rows = buffer_.frozen();
   step->cursor = cursor_;
-  step->drop_cursor = drop_cursor_;
+  step->drops = drops_;
   // Files are created in proportion to the data, and not to the time.
   auto limit = options_.memtable_bytes;
   step->min_unlogged_bytes = step->rows && 2 * step->rows->bytes() >= limit
@@ -144,7 +145,7 @@ std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   if (auto* ranges = std::exchange(deleting_, nullptr))
     ranges->insert(ranges->begin(), step.doomed.begin(), step.doomed.end());
   cursor_ = step.rows ? step.cursor : std::string{};
-  drop_cursor_ = step.rows ? step.drop_cursor : std::string{};
+  drops_ = step.rows ? step.drops : storage::drop_progress{};
   if (step.rows || !buffer_.frozen())
     return {};
   buffer_.release_frozen();

@@ -102,7 +102,9 @@ public:
   std::vector<uint32_t> finish(storage::upkeep_step& step);
 
 private:
-  void drop(uint32_t space, const std::string& prefix);
+  /// The rows with this prefix, or those of them before a `bound` that is not
+  /// empty.
+  void drop(uint32_t space, const std::string& prefix, std::string_view bound);
 
   applied_rows_options options_;
   storage::row_buffer buffer_;
@@ -122,7 +124,7 @@ private:
   /// The last step has failed for that reason.
   bool lacks_disk_space_ = false;
   std::string cursor_;
-  std::string drop_cursor_;
+  storage::drop_progress drops_;
   /// Log entries, which are deleted at full speed.
   std::vector<storage::key_range> trimmed_;
   /// Of discarded spaces; deleted at one step per tick.

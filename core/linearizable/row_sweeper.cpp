@@ -16,6 +16,8 @@ constexpr size_t cost_of_field = 4;
 /// A prefix with fewer rows and bytes is cheaper to delete row by row.
 constexpr size_t min_dropped_rows = 32;
 constexpr size_t min_dropped_bytes = 64 << 10;
+/// So many dropped rows cost as much of the budget as one deleted row.
+constexpr size_t dropped_rows_per_unit = 16;
 
 } // namespace
 
@@ -140,6 +142,31 @@ size_t row_sweeper::measure(size_t budget) {
   return read.rows;
 }
 
+size_t row_sweeper::drop(size_t budget) {
+  std::string end;
+  size_t rows = 0;
+  size_t bytes = 0;
+  // Each replica reads a dropped slice for its usage count, so slices have a
+  // limit. After FLUSHDB, a replica counts the few keys that remain instead.
+  if (prefix_.size() >= row_key::kind_prefix_bytes)
+    rows_.reader().scan(cursor_, prefix_end(prefix_),
+                        [&](std::string_view key, std::string_view value) {
+                          if (rows++ >= budget * dropped_rows_per_unit
+                              || bytes >= max_swept_bytes)
+                            end = key;
+                          bytes += key.size() + value.size();
+                          return end.empty();
+                        });
+  rows_.put(std::string{row_key::drop} + prefix_, end);
+  if (!end.empty()) {
+    cursor_ = std::move(end);
+    return budget;
+  }
+  rows_.put(std::string{row_key::garbage} + std::exchange(prefix_, {}),
+            std::nullopt);
+  return 1 + rows / dropped_rows_per_unit;
+}
+
 size_t row_sweeper::collect(size_t budget, bool may_drop) {
   if (prefix_.empty())
     take_prefix();
@@ -164,12 +191,8 @@ size_t row_sweeper::collect(size_t budget, bool may_drop) {
                             || value_bytes >= min_dropped_bytes);
                 return has_room && !drops;
               });
-  if (drops) {
-    rows_.put(std::string{row_key::drop} + prefix_, "");
-    rows_.put(std::string{row_key::garbage} + std::exchange(prefix_, {}),
-              std::nullopt);
-    return doomed.size();
-  }
+  if (drops)
+    return drop(budget);
   if (has_room)
     doomed.push_back(std::string{row_key::garbage}
                      + std::exchange(prefix_, {}));

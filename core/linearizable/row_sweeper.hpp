@@ -41,6 +41,8 @@ private:
   /// Sets `prefix_`, unless the next candidate must be skipped.
   void take_prefix();
   size_t measure(size_t budget);
+  /// Drops the next slice of `prefix_`.
+  size_t drop(size_t budget);
 
   leader_rows& rows_;
   /// A scan passes the rows that were deleted recently, so the list is read in

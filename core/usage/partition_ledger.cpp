@@ -57,6 +57,10 @@ partition_ledger::partition_ledger(row_reader& table)
   for (auto* x : {&count_, &scanned_})
     if (*x)
       (*x)->tables.read_parts(in);
+  if (in.remaining() > 0) {
+    dropped_from_ = in.bytes();
+    dropped_to_ = in.bytes();
+  }
   if (!in.done() || table.failed())
     count_ = scanned_ = std::nullopt;
 }
@@ -80,6 +84,10 @@ std::string partition_ledger::encode() const {
   for (const auto* x : {&count_, &scanned_})
     if (*x)
       (*x)->tables.write_parts(out);
+  if (!dropped_to_.empty()) {
+    out.bytes(dropped_from_);
+    out.bytes(dropped_to_);
+  }
   return result;
 }
 
@@ -87,7 +95,7 @@ void partition_ledger::note(row_reader& table, std::string_view key,
                             std::optional<std::string_view> value) {
   if (key == row_key::totals)
     totals_ = value.value_or("");
-  if (!is_active() || !is_data_row(key))
+  if (!is_active() || !is_data_row(key) || is_dropped(key))
     return;
   auto old = table.get(key);
   auto replace_in = [&](tally& x) {
@@ -107,19 +115,22 @@ void partition_ledger::note(row_reader& table, std::string_view key,
 
 void partition_ledger::note_drop(row_reader& table, std::string_view from,
                                  std::string_view to) {
-  // The write-out waits for this scan.
-  constexpr size_t max_bytes = 64 << 20;
+  // The write-out waits for this scan. The leader limits the other ranges.
+  auto max_bytes
+    = from.size() < row_key::kind_prefix_bytes ? size_t{64} << 20 : SIZE_MAX;
   if (!is_active())
     return;
   size_t bytes = 0;
   table.scan(from, to, [&](std::string_view key, std::string_view value) {
-    if (count_)
+    if (count_ && !is_dropped(key))
       count_->add(key, value, -1);
-    if (scanned_ && key < cursor_)
+    if (scanned_ && key < cursor_ && !is_dropped(key))
       scanned_->add(key, value, -1);
     bytes += key.size() + value.size();
     return bytes <= max_bytes;
   });
+  dropped_from_ = from;
+  dropped_to_ = to;
   if (bytes > max_bytes || table.failed())
     count_ = scanned_ = std::nullopt;
 }
@@ -130,7 +141,8 @@ scan_step partition_ledger::scan(row_reader& table, uint64_t budget) {
   scan_step step;
   table.scan(scanned_ ? cursor_ : std::string{}, partition_ledger_row,
              [&](std::string_view key, std::string_view value) {
-               sum.add(key, value, 1);
+               if (!is_dropped(key))
+                 sum.add(key, value, 1);
                step.work += work_of_row(value.size());
                if (step.work >= budget)
                  next.assign(key).push_back('\0');

@@ -32,8 +32,8 @@ public:
   /// Call it before `table` gets this change. No value means a delete.
   void note(row_reader& table, std::string_view key,
             std::optional<std::string_view> value);
-  /// Call it before `table` loses all rows of this range. A range that would
-  /// take too long to read ends the count.
+  /// Call it before `table` loses all rows of this range, which no longer count
+  /// even if they stay for now. A large generation ends the count instead.
   void note_drop(row_reader& table, std::string_view from, std::string_view to);
   /// Does about `budget` units of work.
   scan_step scan(row_reader& table, uint64_t budget);
@@ -56,12 +56,19 @@ private:
     void add(std::string_view key, std::string_view value, int64_t sign);
   };
 
+  bool is_dropped(std::string_view key) const {
+    return key < dropped_to_ && dropped_from_ <= key;
+  }
+
   /// The table's `row_key::totals`, which every write of a key changes.
   std::string totals_;
   std::optional<tally> count_;
   /// Of the rows before `cursor_`, during a scan.
   std::optional<tally> scanned_;
   std::string cursor_;
+  /// The range of the last `note_drop`.
+  std::string dropped_from_;
+  std::string dropped_to_;
 };
 
 } // namespace covey::core

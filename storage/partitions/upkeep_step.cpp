@@ -142,7 +142,7 @@ struct dropped_rows {
 };
 
 dropped_rows find_dropped_rows(const upkeep_step& x, session& tables) {
-  dropped_rows result{{}, x.drop_cursor, {}};
+  dropped_rows result{{}, x.drops.cursor, {}};
   size_t bytes = 0;
   auto has_room = [&] {
     return result.keys.size() < steps_per_drop * x.max_rows
@@ -178,27 +178,33 @@ dropped_rows find_dropped_rows(const upkeep_step& x, session& tables) {
   return result;
 }
 
-status drop_from_table(upkeep_step& x, session& tables, bool skips_log,
+status drop_from_table(upkeep_step& x, session& tables,
                        const dropped_range& range) {
-  auto accounts = account(x, tables, {}, &range);
-  if (auto result = tables.drop_rows(range.from, range.to);
-      result != status::ok)
-    return result;
-  x.drop_cursor = range.to;
-  return write_rows(x, tables, skips_log, {}, accounts);
+  // The drop makes the accounts durable. After a crash between the two, they
+  // tell that the rows are subtracted already.
+  auto result
+    = write_rows(x, tables, false, {}, account(x, tables, {}, &range));
+  if (result == status::ok)
+    result = tables.drop_rows(range.from, range.to);
+  if (result == status::ok)
+    x.drops.cursor = range.to;
+  return result;
 }
 
-/// Drops a large range from the table. The others get deletion markers.
-status delete_dropped_rows(upkeep_step& x, session& tables, bool skips_log,
+/// Drops a large range from the table. The others get deletion markers. These
+/// are logged, so that no later drop outlasts them.
+status delete_dropped_rows(upkeep_step& x, session& tables,
                            const std::function<status()>& flush) {
   auto found = find_dropped_rows(x, tables);
   // Unreadable rows can get no markers.
-  if (found.large && (tables.may_drop_rows() || is_damage(found.outcome))) {
-    auto result = flush();
+  auto needs_drop = is_damage(found.outcome);
+  if (found.large && (tables.may_drop_rows() || needs_drop)) {
+    auto result = x.drops.has_flushed ? status::ok : flush();
+    x.drops.has_flushed = result == status::ok;
     if (result == status::ok)
-      return drop_from_table(x, tables, skips_log, *found.large);
+      return drop_from_table(x, tables, *found.large);
     // A full disk still takes markers, which then free space.
-    if (result != status::disk_full)
+    if (result != status::disk_full || needs_drop)
       return result;
   }
   if (found.outcome != status::ok)
@@ -207,17 +213,17 @@ status delete_dropped_rows(upkeep_step& x, session& tables, bool skips_log,
   markers.reserve(found.keys.size());
   for (const auto& key : found.keys)
     markers.push_back({key, {}, true});
-  x.drop_cursor = std::move(found.end);
-  return write_rows(x, tables, skips_log, markers, account(x, tables, markers));
+  x.drops.cursor = std::move(found.end);
+  return write_rows(x, tables, false, markers, account(x, tables, markers));
 }
 
 status write_next_rows(upkeep_step& x, session& tables, bool skips_log,
                        const std::function<status()>& flush) {
   auto pace = tables.pace(partition_rows_table);
   x.should_pause = x.rows && (pace.stopped || pace.bytes_per_second != 0);
-  if (!pace.stopped && next_drop(x, x.drop_cursor))
-    if (auto result = delete_dropped_rows(x, tables, skips_log, flush);
-        result != status::ok || next_drop(x, x.drop_cursor))
+  if (!pace.stopped && next_drop(x, x.drops.cursor))
+    if (auto result = delete_dropped_rows(x, tables, flush);
+        result != status::ok || next_drop(x, x.drops.cursor))
       return result;
   auto written
     = x.rows && !pace.stopped ? take_next_rows(x) : std::vector<packed_row>{};

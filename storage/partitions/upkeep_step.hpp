@@ -37,6 +37,13 @@ struct row_patch {
   damaged_range range;
 };
 
+struct drop_progress {
+  /// The ranges are gone from the table up to this key.
+  std::string cursor;
+  /// The table's runs have all its rows in these ranges.
+  bool has_flushed = false;
+};
+
 /// Writes the next rows of a memtable to the table, and deletes the next rows
 /// of some ranges. Any thread may run it.
 struct upkeep_step {
@@ -48,8 +55,8 @@ struct upkeep_step {
   std::shared_ptr<const memtable> rows;
   /// The first row that is not written yet.
   std::string cursor;
-  /// The memtable's dropped ranges go first, and are gone up to this key.
-  std::string drop_cursor;
+  /// The memtable's dropped ranges go first.
+  drop_progress drops;
   /// With at least this many bytes, the memtable becomes a sorted run at once.
   /// A smaller one is cheaper to log than to keep in files of its own.
   uint64_t min_unlogged_bytes = 512 << 10;

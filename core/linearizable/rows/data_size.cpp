@@ -48,6 +48,15 @@ void data_size::note(std::string_view key,
 }
 
 size_t data_size::scan(size_t budget) {
+  // The rows of a drop that is not applied yet would go without a `note`.
+  auto awaits_drop = false;
+  rows_.scan(row_key::drop, prefix_end(std::string{row_key::drop}),
+             [&awaits_drop](std::string_view, std::string_view) {
+               awaits_drop = true;
+               return false;
+             });
+  if (awaits_drop)
+    return budget;
   size_t count = 0;
   auto max_bytes = bytes_ + max_counted_bytes_per_scan;
   rows_.scan(std::exchange(cursor_, {}),

@@ -39,7 +39,8 @@ public:
       if (std::string prefix{key.substr(1)};
           key.front() == row_key::drop.front())
         rows.erase(rows.lower_bound(prefix),
-                   rows.lower_bound(prefix_end(prefix)));
+                   rows.lower_bound(value->empty() ? prefix_end(prefix)
+                                                   : std::string{*value}));
       else if (value)
         rows[std::string{key}] = *value;
       else

@@ -137,7 +137,7 @@ CAF_TEST(a manifest that breaks an invariant is not decoded) {
   broken[8].first_log = 0;
   for (const auto& y : broken)
     CAF_CHECK(!decode_manifest(encode(y)) && has_known_format(encode(y)));
-  CAF_CHECK(!has_known_format("\2"));
+  CAF_CHECK(!has_known_format("\3"));
 }
 
 CAF_TEST(a rewrite removes an empty run unless a merge counts it) {

@@ -231,6 +231,28 @@ CAF_TEST(the size of a partition is exact although rows change during scans) {
   CAF_CHECK_GREATER(passes, 10U);
 }
 
+CAF_TEST(a dropped range is subtracted once whatever follows a crash) {
+  partition x;
+  x.set_keys(1);
+  auto prefix = row_key::elements(0, 1);
+  x.write(row_key::head(0, 0, "k"), "head");
+  CAF_REQUIRE(x.scan(1'000'000));
+  auto kept = x.size().bytes;
+  for (const auto* name : {"a", "b", "c"})
+    x.write(prefix + name, "element");
+  for (const auto& end :
+       {prefix + 'b', prefix_end(prefix), prefix_end(prefix)}) {
+    partition_ledger ledger{x.rows};
+    ledger.note_drop(x.rows, prefix, end);
+    x.rows.put(std::string{partition_ledger_row}, ledger.encode());
+  }
+  CAF_CHECK_EQUAL(x.size().bytes, kept);
+  x.write(prefix + 'a', std::nullopt);
+  CAF_CHECK_EQUAL(x.size().bytes, kept);
+  CAF_REQUIRE(x.scan(1'000'000));
+  CAF_CHECK_EQUAL(x.size().bytes, kept);
+}
+
 CAF_TEST(removed keys stop counting before their rows are deleted) {
   partition x;
   x.scan(1000);
