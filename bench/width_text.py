@@ -151,7 +151,7 @@ def compare(node: Server, peer: Server, case: Case, first: int) -> Row:
         for server in peer, node:
             replace_all_keys(server, case.n)
     with batches(node, case) as batch:
-        ours = measure(node, batch, first, 1 if is_single_use else MAX_OPERATIONS, flushes)
+        ours = measure(node, batch, first, 1 if is_single_use else MAX_OPERATIONS, is_single_use)
     with batches(peer, case) as batch:
         theirs = measure(peer, batch, first, ours.operations)
     notes = str(ours)
