@@ -124,10 +124,11 @@ class LargestValueTest(BlockingCase):
         client.flushdb()
         client.set("string", b"x" * (40 << 20))
         other = self.start_cluster(1, {"default": KEYSPACES["default"]})
+        options = "--timeout-ms", "60000"
         with tempfile.TemporaryDirectory() as folder:
-            self.done(self.cluster.covey("--timeout-ms", "60000", "backup", folder, "--rate", "9999"))
-            self.done(other.covey("--timeout-ms", "60000", "restore", folder))
-        value = self.done(other.covey("--timeout-ms", "60000", "get", "string"))
+            self.done(self.cluster.covey(*options, "backup", folder, "--rate", "9999"))
+            self.done(other.covey(*options, "restore", folder))
+        value = self.done(other.covey(*options, "get", "string"))
         self.assertEqual(len(value), 40 << 20)
         self.assertNotIn("not reading its responses", other["n1"].log_text())
 
