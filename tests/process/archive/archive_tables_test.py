@@ -174,7 +174,8 @@ class TablesTest(ArchiveCase):
         old, self.location = self.location, self.directory / "new"
         archiver = self.start_archiver(self.cluster)
         wait_until(lambda: "no longer listed" in archiver.log(), WAIT_SECONDS, "it says so")
-        self.assertEqual(self.sdk.list_backups()["BackupSummaries"], [])
+        # That line can be about the backup in the copy.
+        wait_until(lambda: not self.sdk.list_backups()["BackupSummaries"], WAIT_SECONDS, "it goes")
         restore = "restore_table_from_backup"
         self.fails("BackupNotFoundException", restore, TargetTableName="Lost", BackupArn=arn)
 
