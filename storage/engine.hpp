@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/base/shared_bytes.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -135,6 +136,11 @@ public:
   virtual bool recall(table_id, const hashed_key&,
                       std::string_view& /*value*/) {
     return false;
+  }
+  /// Makes the `value` of the last read outlive the next call. A large row that
+  /// a cache has is not copied.
+  virtual core::shared_bytes share(std::string_view value) {
+    return core::shared_bytes::copy_of(value);
   }
   /// A hint that rows are about to be read, by the core::hash64 of their keys.
   virtual void prefetch(table_id, const std::vector<uint64_t>& /*hashes*/) {}

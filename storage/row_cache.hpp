@@ -22,7 +22,7 @@ public:
   /// Bytes that can be counted: then all is forgotten once.
   static constexpr uint64_t last_position = (uint64_t{1} << 48) - 1;
 
-  /// Larger ones are not kept: to find them is little of what they cost.
+  /// Larger ones are not kept; see `large_row_cache`.
   static constexpr size_t max_row = 16'384;
 
   /// `capacity`: bytes of all rows. `written`: as if so many had been.

@@ -26,18 +26,41 @@ core::record only_oldest_sibling(core::record record) {
 
 /// `Out` is a client_answer or a scan_entry.
 template <class Out>
+void add_rendered(const core::visible_entries& entries, Out& out) {
+  auto state = entries.render();
+  if (state.value)
+    out.values.push_back(std::move(*state.value));
+  if (state.expires_at_ms != 0)
+    out.expires_at_ms.push_back(state.expires_at_ms);
+}
+
+void set_plain(const path_context& cx, core::shared_bytes value,
+               uint64_t expires_at_ms, client_answer& response) {
+  response.is_plain = true;
+  response.plain_expires_at_ms = expires_at_ms;
+  response.charge = {cx.node->worker.answers, value.size()};
+  response.reply = std::move(value);
+}
+
+/// For a get that `accepts_plain`, and so needs no version.
+void add_entries_result(const path_context& cx, const pending_request& r,
+                        const core::record& record, client_answer& response) {
+  core::visible_entries entries{record,
+                                {cx.expired_ms(), r.keyspace->emptied_us}};
+  const auto& bytes = r.as<pending_get>().progress.agreed_record();
+  if (auto text = entries.plain_string(); text && !bytes.empty())
+    return set_plain(cx, bytes.slice(*text), entries.expires_at_ms(), response);
+  add_rendered(entries, response);
+  if (!response.values.empty())
+    response.charge = {cx.node->worker.answers, response.values.front().size()};
+}
+
+template <class Out>
 void add_live_values(const path_context& cx, const pending_request& r,
                      const core::record& record, Out& out) {
   auto now_ms = cx.expired_ms();
-  if (r.keyspace->is_mergeable()) {
-    auto state = core::visible_entries{record, {now_ms, r.keyspace->emptied_us}}
-                   .render();
-    if (state.value)
-      out.values.push_back(std::move(*state.value));
-    if (state.expires_at_ms != 0)
-      out.expires_at_ms.push_back(state.expires_at_ms);
-    return;
-  }
+  if (r.keyspace->is_mergeable())
+    return add_rendered({record, {now_ms, r.keyspace->emptied_us}}, out);
   const auto* latest = r.latest_only ? core::latest_sibling(record) : nullptr;
   for (const auto& s : record.siblings)
     if ((latest == nullptr || &s == latest)
@@ -93,6 +116,8 @@ scan_entry visible_entry(const path_context& cx, const pending_request& r,
 
 void add_read_result(const path_context& cx, const pending_request& r,
                      const core::record& record, client_answer& response) {
+  if (r.accepts_plain && r.keyspace->is_mergeable() && r.is<pending_get>())
+    return add_entries_result(cx, r, record, response);
   response.values = spare_batch<std::string>();
   if (is_planted(cx.config.planted, planted_bug::older_sibling))
     add_live_values(cx, r, only_oldest_sibling(record), response);
@@ -117,10 +142,8 @@ void add_plain_result(const path_context& cx, const pending_request& r,
   if (core::is_dead(s, s.expires_at_ms != 0 ? cx.expired_ms() : 0,
                     r.keyspace->emptied_us))
     return;
-  response.is_plain = true;
-  response.plain_expires_at_ms = s.expires_at_ms;
-  response.reply = progress.agreed_record().slice(s.value);
-  response.charge = {cx.node->worker.answers, s.value.size()};
+  set_plain(cx, progress.agreed_record().slice(s.value), s.expires_at_ms,
+            response);
 }
 
 bool exceeds_response_memory(const path_context& cx, const replica_answer& a) {

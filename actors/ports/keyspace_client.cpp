@@ -42,7 +42,16 @@ void finish_read(keyspace_host& host, pending_call& x, client_answer& a) {
     if (auto value = a.is_plain ? a.reply.view() : a.values.front();
         is_bare_string(value))
       return x.finish_with_text(reply::kind::bulk, value);
-  auto state = state_of(a);
+  core::viewed_string parts{a.reply.view()};
+  core::value_state state;
+  if (a.is_plain && x.procedure->uses_parts && is_bare_string(a.reply.view())) {
+    state.value.emplace();
+    state.expires_at_ms = a.plain_expires_at_ms;
+    state.is_string = true;
+    state.parts = &parts;
+  } else {
+    state = state_of(a);
+  }
   state.is_disposable = is_get;
   x.finish(x.procedure->on_value(
     {x.arguments, state,

@@ -83,7 +83,7 @@ void read_queue::read(const located_op& at, const replica_read& body,
   if (sends_digest)
     answer.digest = core::version_hash(record_);
   if (sends_record) {
-    answer.bytes = core::shared_bytes::copy_of(bytes);
+    answer.bytes = records_.session().share(bytes);
     answer.charge = {context_.node->worker.answers, bytes.size()};
     served_bytes_ += bytes.size();
   }

@@ -213,6 +213,10 @@ struct command_spec {
   bool is_value_command() const {
     return run != nullptr && keys.first != 0;
   }
+  /// Whether `run` needs `value_state::load` to be called first.
+  bool needs_whole_value() const {
+    return of && !has(command_flag::uses_parts);
+  }
   /// Whether each key is followed by its new value.
   bool sets_pairs() const {
     return keys.step == 2;

@@ -31,6 +31,7 @@ procedure procedure_of(const command_spec& spec) {
   result.effect = effect_of_command(spec);
   result.pack = spec.writes ? pack_arguments : nullptr;
   result.is_native = true;
+  result.uses_parts = !spec.needs_whole_value();
   return result;
 }
 

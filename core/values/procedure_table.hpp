@@ -45,6 +45,8 @@ struct procedure {
   reply (*on_item)(item_access&, const argument_list&) = nullptr;
   /// False if `on_value` and `on_entries` only read, delete or set an expiry.
   bool may_grow = true;
+  /// `on_value` reads a string only through `value_state::parts`, if it is set.
+  bool uses_parts = false;
 };
 
 /// All executors of a node share one table, which does not change once they

@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/check.hpp"
+
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -17,6 +20,25 @@ public:
   virtual std::string read(size_t offset, size_t count) = 0;
   /// Extends the string with zeros if necessary.
   virtual void write(size_t offset, std::string_view bytes) = 0;
+};
+
+/// For commands that only read. `bytes` must outlive it.
+class viewed_string final : public string_access {
+public:
+  explicit viewed_string(std::string_view bytes) : bytes_(bytes) {}
+
+  size_t size() const override {
+    return bytes_.size();
+  }
+  std::string read(size_t offset, size_t count) override {
+    return std::string{bytes_.substr(std::min(offset, size()), count)};
+  }
+  void write(size_t, std::string_view) override {
+    COVEY_CHECK(!"a read has changed its value");
+  }
+
+private:
+  std::string_view bytes_;
 };
 
 /// Overwrites a part of `text`, as `string_access::write` does.

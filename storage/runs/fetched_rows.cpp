@@ -4,7 +4,6 @@ namespace covey::storage {
 
 namespace {
 
-/// The newest large value is kept even if it exceeds this on its own.
 constexpr size_t max_large_bytes = 4 << 20;
 /// At least what a row_cache and `keep` add to a row.
 constexpr size_t entry_overhead = 64;
@@ -12,7 +11,7 @@ constexpr size_t entry_overhead = 64;
 } // namespace
 
 fetched_rows::fetched_rows(uint32_t tables)
-  : rows_(tables == 1 ? 4 << 20 : 2 << 20) {}
+  : rows_(tables == 1 ? 4 << 20 : 2 << 20), large_(max_large_bytes) {}
 
 std::optional<presence> fetched_rows::find(const segment& file,
                                            std::string_view key,
@@ -23,10 +22,10 @@ std::optional<presence> fetched_rows::find(const segment& file,
     value.assign(entry->substr(1));
     return static_cast<presence>(entry->front());
   }
-  auto large = large_.find(name);
-  if (large == large_.end())
+  const auto* large = large_.find(name);
+  if (large == nullptr)
     return std::nullopt;
-  value = large->second;
+  value = large->view();
   return presence::present;
 }
 
@@ -38,23 +37,11 @@ void fetched_rows::keep(const segment& file, std::string_view key,
   const auto& name = entry_key(file, key);
   if (!value.empty()
       && name.size() + value.size() + entry_overhead > row_cache::max_row) {
-    keep_large(name, value);
+    large_.keep(name, value);
     return;
   }
   entry_.assign(1, static_cast<char>(found)).append(value);
   rows_.keep(name, entry_);
-}
-
-void fetched_rows::keep_large(const std::string& key, std::string_view value) {
-  if (!large_.try_emplace(key, value).second)
-    return;
-  large_keys_.push_back(key);
-  large_bytes_ += key.size() + value.size();
-  while (large_bytes_ > max_large_bytes && large_keys_.size() > 1) {
-    auto oldest = large_.extract(large_keys_.front());
-    large_bytes_ -= oldest.key().size() + oldest.mapped().size();
-    large_keys_.pop_front();
-  }
 }
 
 const std::string& fetched_rows::entry_key(const segment& file,

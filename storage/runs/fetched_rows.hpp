@@ -2,14 +2,13 @@
 
 #pragma once
 
+#include "covey/storage/large_row_cache.hpp"
 #include "covey/storage/row_cache.hpp"
 #include "covey/storage/runs/segment.hpp"
 
-#include <deque>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 namespace covey::storage {
 
@@ -29,14 +28,10 @@ public:
 
 private:
   const std::string& entry_key(const segment& file, std::string_view key);
-  void keep_large(const std::string& key, std::string_view value);
 
   std::mutex mutex_;
   row_cache rows_;
-  /// Values that are too large for `rows_`, and their keys, oldest first.
-  std::unordered_map<std::string, std::string> large_;
-  std::deque<std::string> large_keys_;
-  size_t large_bytes_ = 0;
+  large_row_cache large_;
   std::string key_;
   std::string entry_;
 };

@@ -110,4 +110,26 @@ CAF_TEST(what was not committed is not remembered) {
   CAF_CHECK_EQUAL(read(*s, 0, "k"), "old");
 }
 
+CAF_TEST(readers share a large row until it changes) {
+  auto disk = std::make_shared<memory_disk>();
+  memory_engine store{disk};
+  auto s = remember_rows(store.open_session(), 0, 1 << 20);
+  auto share = [&s] {
+    std::string_view value;
+    CAF_REQUIRE(s->get(0, "k", value) == status::ok);
+    return s->share(value);
+  };
+  const std::string old_value(100'000, 'o');
+  write(*s, 0, "k", old_value);
+  auto first = share();
+  CAF_CHECK(share().view().data() == first.view().data());
+  CAF_REQUIRE(s->begin() == status::ok);
+  CAF_REQUIRE(s->put(0, "k", std::string(100'000, 'n')) == status::ok);
+  CAF_CHECK(share().view().front() == 'n');
+  s->rollback();
+  CAF_CHECK(share().view() == old_value);
+  write(*s, 0, "k", "small");
+  CAF_CHECK(share().view() == "small" && first.view() == old_value);
+}
+
 } // namespace row_cache_test

@@ -90,6 +90,13 @@ value_state visible_entries::render() const {
   return result;
 }
 
+std::optional<std::string_view> visible_entries::plain_string() const {
+  if (elements.empty() || type != value_kind::string)
+    return std::nullopt;
+  element_summary x{elements.begin()->second};
+  return x.newest_total == nullptr ? std::optional{x.text()} : std::nullopt;
+}
+
 std::string element_value(const std::vector<sibling>& entries) {
   element_summary x{entries};
   auto number = x.newest_total != nullptr ? x.number() : std::nullopt;

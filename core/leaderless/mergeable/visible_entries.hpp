@@ -31,6 +31,8 @@ struct visible_entries {
   }
   /// The packed value (core/values/collection.hpp) and its expiry time.
   value_state render() const;
+  /// The packed value of a string to which no counter adds.
+  std::optional<std::string_view> plain_string() const;
 
   /// That of the newest entry. Meaningless without elements.
   value_kind type = value_kind::string;

@@ -273,6 +273,10 @@ get_core::action get_core::conclude() {
       && merged().siblings.size() == 1) {
     agreed_value_ = merged().siblings.front();
     agreed_record_ = state.records.front().bytes;
+  } else if (state.is_only_record
+             && state.records.front().bytes.size()
+                  > shared_bytes::max_copied_bytes) {
+    agreed_record_ = state.records.front().bytes;
   }
   action result;
   if (stale != 0)

@@ -110,7 +110,8 @@ public:
   const sibling* agreed_value() const {
     return agreed_value_ ? &*agreed_value_ : nullptr;
   }
-  /// The bytes that `agreed_value` points into.
+  /// The bytes that `agreed_value` points into. Without one, they are empty, or
+  /// those of a large `merged` record that all homes read have.
   const shared_bytes& agreed_record() const {
     return agreed_record_;
   }

@@ -70,7 +70,7 @@ reply run_on_value(const command_spec& spec, database& db,
   auto state = state_of(head);
   state.is_disposable = true;
   state.parts = &stored;
-  if (spec.of && !spec.has(command_flag::uses_parts))
+  if (spec.needs_whole_value())
     state.load();
   auto result = execute_command(spec, {line, state, db.next_command_context()});
   if (!state.changed)
