@@ -28,6 +28,12 @@ void write_text_error(const outcome& x, std::string& out) {
 void write_text_value(const reply_form& form, const outcome& x,
                       std::string& out) {
   if (x.what == status::ok) {
+    // Otherwise the line end after a large value would move the whole buffer.
+    constexpr size_t max_framing_bytes = 96;
+    if (x.value.size() > max_framing_bytes)
+      out.reserve(std::max(out.capacity(), out.size() + form.key.size()
+                                             + x.value.size()
+                                             + max_framing_bytes));
     out.append("VALUE ").append(form.key);
     append_number(x.flags, out += ' ');
     append_number(x.size, out += ' ');

@@ -16,7 +16,12 @@ bool collection_part::add(std::string field, std::string value, bool forced) {
 
 collection_items collection_part::sorted_items() const {
   collection_items result{items_.begin(), items_.end()};
-  std::sort(result.begin(), result.end());
+  // Comparing pairs would compare each two fields twice.
+  auto by_field = [](const auto& x, const auto& y) {
+    return x.first < y.first;
+  };
+  if (!std::is_sorted(result.begin(), result.end(), by_field))
+    std::sort(result.begin(), result.end(), by_field);
   return result;
 }
 

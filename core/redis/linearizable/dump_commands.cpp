@@ -11,7 +11,9 @@ namespace covey::core {
 
 namespace {
 
-constexpr size_t default_memory_samples = 128;
+/// A collection up to this size is always measured.
+constexpr size_t max_exact_elements = 128;
+constexpr size_t default_memory_samples = 32;
 /// These keep MEMORY USAGE within the limits of one operation.
 constexpr size_t max_memory_samples = 10'000;
 constexpr size_t max_measured_rows = 100'000;
@@ -179,8 +181,9 @@ reply on_rows::memory(database& db, const command_line& line) {
   if (head->has_pieces())
     bytes += head->size;
   if (head->kind != value_kind::string && !head->is_packed()) {
-    auto exact
-      = head->size <= samples ? measured_bytes(db, *head) : std::nullopt;
+    auto exact = head->size <= std::max(samples, max_exact_elements)
+                   ? measured_bytes(db, *head)
+                   : std::nullopt;
     bytes += exact ? *exact : estimated_bytes(db, *head, samples);
   }
   return reply::integer(static_cast<int64_t>(bytes));
