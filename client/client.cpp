@@ -269,6 +269,8 @@ void client::impl::read(std::string&& key, const request_options& how,
   request.set_key(std::move(key));
   request.set_level(static_cast<uint32_t>(how.level.level));
   request.set_level_count(how.level.count);
+  if (how.field)
+    request.set_field(*how.field);
   submit(std::move(request), how, [done = std::move(done)](outcome& o) {
     done(to_result(o));
   });

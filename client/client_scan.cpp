@@ -47,6 +47,7 @@ scan_page to_page(outcome& o, const scan_cursor& from,
     page.next = from;
     return page;
   }
+  page.counted_keys = reply->counted_keys();
   for (auto& entry : *reply->mutable_entries()) {
     if (!has_prefix(entry.key(), options.prefix))
       continue;
@@ -117,6 +118,7 @@ void client::scan(const scan_cursor& from, const scan_options& options,
     request.add_only_keys(key);
   request.set_element_spans(options.element_spans);
   request.set_standby(options.request.standby);
+  request.set_content(static_cast<wire::ScanRequest::Content>(options.content));
   impl_->submit(std::move(request), options.request,
                 [from, options, done = std::move(done)](outcome& o) {
                   done(to_page(o, from, options));

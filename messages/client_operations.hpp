@@ -40,6 +40,8 @@ struct client_get : client_read {
   /// With `latest_only`: the caller needs only the value and its expiry, so the
   /// response may be `client_answer::is_plain`.
   bool accepts_plain = false;
+  /// As in wire::GetRequest.
+  std::shared_ptr<const std::string> field{};
 };
 
 struct scan_range {
@@ -70,6 +72,10 @@ struct client_scan : page_read {
   core::shared_bytes element_spans{};
   /// Of any policy: the token with which a follower reads a standby.
   uint32_t standby = 0;
+  /// As wire::ScanRequest::KEYS, which `client_op::latest_only` implies.
+  bool types_only = false;
+  /// As wire::ScanRequest::COUNT.
+  bool may_count = false;
 };
 
 /// Reads the change feed, and only that of the operation's key if it has one.
@@ -227,10 +233,10 @@ struct client_op
     const auto* x = find<client_feed_read>();
     return x != nullptr && x->what == core::feed_request::kind::wait;
   }
-  /// The value, command, record or prefix in the body; empty for a get.
+  /// The value, command, record, prefix or field in the body.
   std::string_view payload() const {
-    if (is<client_get>())
-      return "";
+    if (const auto* x = find<client_get>())
+      return x->field ? std::string_view{*x->field} : "";
     if (const auto* x = find<client_put>())
       return x->value.view();
     if (const auto* x = find<partition_operation>())
@@ -300,6 +306,7 @@ struct client_answer {
   uint32_t next_slot = 0;
   std::string next_after_key;
   uint64_t next_element_cursor = 0;
+  uint64_t counted_keys = 0;
   /// The entries are those of a `scan_range`, in its order.
   bool is_in_order = false;
   /// Counts the values among the answers that the node has in memory.

@@ -346,6 +346,7 @@ void to_wire(client_answer& a, wire::ScanReply& out) {
   out.set_next_slot(a.next_slot);
   out.set_next_after_key(a.next_after_key);
   out.set_next_element_cursor(a.next_element_cursor);
+  out.set_counted_keys(a.counted_keys);
   out.set_in_order(a.is_in_order);
   if (!a.reply.empty()
       && !feed_page_to_wire(a.reply.view(), *out.mutable_feed())) {

@@ -162,6 +162,7 @@ struct pending_scan {
   uint16_t last_slot = 0;
   uint16_t last_wanted_slot = 0;
   uint32_t max_bytes = 0;
+  bool types_only = false;
   uint64_t began_us = 0;
   core::shared_bytes prefix;
   /// Rows that were read again, each by a get of its own.

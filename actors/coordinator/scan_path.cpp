@@ -2,6 +2,7 @@
 
 #include "covey/actors/coordinator/read_results.hpp"
 #include "covey/core/leaderless/quorums/scan_ahead.hpp"
+#include "covey/core/values/listed_key.hpp"
 
 #include <algorithm>
 
@@ -23,14 +24,24 @@ uint16_t end_of_range(const pending_request& r, uint16_t first,
   return last;
 }
 
-uint64_t bytes_of_entries(const client_answer& x) {
-  uint64_t bytes = 0;
+uint64_t bytes_of_entries(const pending_scan& scan, const client_answer& x) {
+  uint64_t total = 0;
   for (const auto& entry : x.entries) {
-    bytes += entry.key.size() + entry.record.size();
+    auto bytes = entry.key.size() + entry.record.size();
     for (const auto& value : entry.values)
       bytes += value.size();
+    total += std::max(bytes, scan.types_only ? core::bytes_of_listed_key : 0);
   }
-  return bytes;
+  return total;
+}
+
+/// A scan like `r` from `first` to `last`.
+client_scan scan_like(const pending_request& r, uint16_t first, uint16_t last,
+                      uint32_t max_bytes) {
+  const auto& scan = r.as<pending_scan>();
+  client_scan result{{{r.records}, scan.prefix, first, max_bytes}, last};
+  result.types_only = scan.types_only;
+  return result;
 }
 
 bool has_whole_range(const client_answer& x, uint16_t last_slot) {
@@ -45,6 +56,7 @@ next_step scan_path::start(pending_request& r, const client_scan& range,
     = r.kind.emplace<pending_scan>(need, cx_.router.rank(r.list), *r.keyspace);
   scan.prefix = range.prefix;
   scan.max_bytes = range.max_bytes;
+  scan.types_only = range.types_only || r.latest_only;
   scan.began_us = cx_.now_us;
   scan.last_wanted_slot = range.last_slot;
   scan.last_slot = end_of_range(r, r.slot, cx_.node->shards);
@@ -59,7 +71,7 @@ next_step scan_path::act(pending_request& r,
   auto& scan = r.as<pending_scan>();
   for (auto i : core::places_in(action.read))
     cx_.send<replica_scan>(r, i, op_purpose::request)
-      = {scan.prefix, scan.last_slot, scan.max_bytes, r.latest_only};
+      = {scan.prefix, scan.last_slot, scan.max_bytes, scan.types_only};
   if (!action.answer)
     return action.fail ? fail(r, read_error_code(r, errc::unavailable))
                        : next_step::wait;
@@ -96,8 +108,7 @@ next_step scan_path::fail(const pending_request& r, errc code) {
 
 next_step scan_path::replan(pending_request& r) {
   const auto& scan = r.as<pending_scan>();
-  client_scan range{{{r.records}, scan.prefix, r.slot, scan.max_bytes},
-                    scan.last_wanted_slot};
+  auto range = scan_like(r, r.slot, scan.last_wanted_slot, scan.max_bytes);
   r.next_plan();
   r.held = {};
   if (const auto* need = cx_.planner.relocate(r))
@@ -157,7 +168,7 @@ bool scan_path::add_further_ranges(pending_request& r) {
   auto& scan = r.as<pending_scan>();
   auto& [page, bytes, ranges, ahead] = *scan.growing;
   for (auto& [last_slot, next] : std::exchange(ahead, {})) {
-    auto added = bytes_of_entries(next);
+    auto added = bytes_of_entries(scan, next);
     // The client's next request gets a failure first hand.
     if (next.code != errc::none || bytes + added > scan.max_bytes)
       return continue_or_respond(r, false);
@@ -191,8 +202,8 @@ bool scan_path::continue_or_respond(pending_request& r, bool may_continue) {
     // Each may take several times its share, because ranges differ in size.
     auto max_bytes = static_cast<uint32_t>((scan.max_bytes - bytes)
                                            / std::max<size_t>(count / 8, 1));
-    add_read(r, ahead.size()).body = client_scan{
-      {{r.records}, scan.prefix, first, std::max(max_bytes, 1U)}, last};
+    add_read(r, ahead.size()).body
+      = scan_like(r, first, last, std::max(max_bytes, 1U));
     ahead.emplace_back(last, client_answer{});
   }
   if (!ahead.empty())
@@ -225,7 +236,7 @@ bool scan_path::end_first_range(pending_request& r) {
     }
     result.entries.push_back(std::move(entry));
   }
-  scan.growing->bytes = bytes_of_entries(result);
+  scan.growing->bytes = bytes_of_entries(scan, result);
   scan.growing->ranges = 1;
   return continue_or_respond(r, has_whole_range(result, scan.last_slot));
 }

@@ -65,7 +65,10 @@ void request_decoder::decode_read(Request& in, client_op& out) const {
 }
 
 void request_decoder::decode(wire::GetRequest& in, client_op& out) const {
-  out.emplace<client_get>();
+  auto& get = out.emplace<client_get>();
+  if (in.has_field())
+    get.field
+      = std::make_shared<const std::string>(std::move(*in.mutable_field()));
   decode_read(in, out);
   out.key.assign(in.key());
 }
@@ -111,6 +114,10 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
         keys.begin(), keys.end());
     scan.element_spans = std::move(*in.mutable_element_spans());
     scan.standby = in.standby();
+    scan.may_count = !in.records() && in.content() == wire::ScanRequest::COUNT;
+    scan.types_only
+      = scan.may_count
+        || (!in.records() && in.content() == wire::ScanRequest::KEYS);
     out.body = std::move(scan);
   }
   decode_read(in, out);

@@ -1,5 +1,6 @@
 #include "covey/actors/linearizable/client_translation.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/operation_slot.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
@@ -82,7 +83,7 @@ page_operation(const client_op& op, const core::keyspace& ks) {
   const auto& scan = op.as<client_scan>();
   core::page_request page{
     scan.slot,         scan.last_slot, op.key.str(),
-    scan.prefix.str(), scan.max_bytes, op.latest_only,
+    scan.prefix.str(), scan.max_bytes, op.latest_only || scan.types_only,
     scan.snapshot,     scan.in_parts,  scan.element_cursor};
   if (scan.only_keys)
     page.only_keys = *scan.only_keys;
@@ -251,6 +252,7 @@ bool read_page_answer(std::string_view bytes, bool records,
   out.next_slot = page->next_slot;
   out.next_after_key = std::move(page->next_after_key);
   out.next_element_cursor = page->next_element_cursor;
+  out.counted_keys = page->counted_keys.value_or(0);
   for (auto& [key, state] : page->entries) {
     if (!state.value)
       return false;
@@ -314,6 +316,25 @@ bool is_eventual_read(const client_op& op) {
          && (op.is<client_get>() || (scan != nullptr && scan->snapshot == 0));
 }
 
+/// Replaces a read by a cheaper one that suffices for the client.
+void narrow_read(const client_op& op, const node_context& node,
+                 core::operation& x) {
+  const auto* get = op.find<client_get>();
+  const auto* scan = op.find<client_scan>();
+  auto* page = std::get_if<core::page_request>(&x);
+  auto reads_field = get != nullptr && get->field;
+  auto counts = scan != nullptr && scan->may_count && page != nullptr
+                && scan->snapshot == 0 && !is_eventual_read(op);
+  if ((!reads_field && !counts)
+      || !allowed_features(node).has(core::feature::partial_reads))
+    return;
+  if (counts)
+    x = core::count_request{std::move(*page)};
+  else
+    std::get<core::transaction>(x).steps.front()
+      = {step_kind::get_field, op.key.str(), *get->field};
+}
+
 request_failure routing_failure(const core::routed_completion& x) {
   using kind = core::routed_completion::kind;
   auto result
@@ -373,6 +394,7 @@ std::optional<client_answer> translate_native(client_op& op,
     = operation_of(op, ks, date_us / 1000, *node.procedures, result.form);
   if (auto* error = std::get_if<client_answer>(&operation))
     return std::move(*error);
+  narrow_read(op, node, std::get<core::operation>(operation));
   // Repeating a restore is harmless, unless it replaces a key of a standby.
   if (result.request.writes
       && (!op.is<client_restore>() || op.as<client_restore>().standby != 0))

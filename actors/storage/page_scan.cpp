@@ -4,6 +4,7 @@
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/leaderless/repair/damaged_records.hpp"
 #include "covey/core/values/collection.hpp"
+#include "covey/core/values/listed_key.hpp"
 #include "covey/storage/layout.hpp"
 
 namespace covey {
@@ -24,6 +25,7 @@ struct scan_cursor {
   std::string rows;
   size_t scanned_bytes = 0;
   uint32_t visited_rows = 0;
+  size_t listed_keys = 0;
   bool full = false;
 };
 
@@ -109,10 +111,12 @@ status append_slot(storage::session& session, const page_query& query,
     from.push_back('\0');
   auto to = end_of_keyspace(query, slot);
   auto visit = [&](std::string_view key, std::string_view value) {
-    cursor.full
-      = cursor.rows.size() >= query.max_bytes
-        || cursor.visited_rows >= max_scanned_rows
-        || (query.types_only && cursor.scanned_bytes >= max_scanned_bytes);
+    cursor.full = cursor.rows.size() >= query.max_bytes
+                  || cursor.visited_rows >= max_scanned_rows
+                  || (query.types_only
+                      && (cursor.scanned_bytes >= max_scanned_bytes
+                          || cursor.listed_keys * core::bytes_of_listed_key
+                               >= query.max_bytes));
     if (cursor.full)
       return false;
     ++cursor.visited_rows;
@@ -120,6 +124,7 @@ status append_slot(storage::session& session, const page_query& query,
     storage::parse_record_key(key, position);
     if (position.key.substr(0, prefix.size()) != prefix)
       return false;
+    ++cursor.listed_keys;
     cursor.scanned_bytes += position.key.size() + value.size();
     if (query.types_only)
       core::append_row(cursor.rows, position.key, with_types_only(value));

@@ -87,6 +87,9 @@ struct request_options {
   uint64_t expires_at_ms = 0;
   /// Restores and scans only: the keyspace's option `standby`.
   uint32_t standby = 0;
+  /// Gets only: the result may leave out all other fields of a map, and the
+  /// content of a value of another type. Do not put such a value back.
+  std::optional<std::string> field{};
 };
 
 struct result {
@@ -176,6 +179,14 @@ struct key_range {
   uint64_t limit = 0;
 };
 
+/// What a scan needs. A node may send more.
+enum class scan_content : uint8_t {
+  values,
+  keys,
+  /// Only the sum of `scan_page::entries` and `scan_page::counted_keys`.
+  count,
+};
+
 struct scan_options {
   /// Keyspace, level and timeout, of each page.
   request_options request;
@@ -205,6 +216,7 @@ struct scan_options {
   std::vector<std::string> only_keys{};
   /// For the archiver; as in wire::ScanRequest.
   std::string element_spans{};
+  scan_content content = scan_content::values;
 };
 
 struct scan_entry {
@@ -226,6 +238,8 @@ struct scan_page {
   scan_cursor next;
   /// As in a get's result.
   std::string data_centre;
+  /// For `scan_content::count`: the keys that `entries` leaves out.
+  uint64_t counted_keys = 0;
 
   bool ok() const {
     return code == errc{};

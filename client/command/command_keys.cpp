@@ -30,8 +30,9 @@ int run_keys(const options& opts, client& kv) {
   if (what.range)
     what.range->limit = opts.limit.value_or(0);
   what.collections = large_collections::truncated;
-  scanner pages{kv, what};
   auto lists = opts.command == "keys";
+  what.content = lists ? scan_content::keys : scan_content::count;
+  scanner pages{kv, what};
   uint64_t count = 0;
   auto is_full = [&] {
     return lists && opts.limit && count >= *opts.limit;
@@ -42,6 +43,7 @@ int run_keys(const options& opts, client& kv) {
                                    page.text + " (incomplete: stopped after "
                                      + std::to_string(count) + " keys)",
                                    false, false});
+    count += page.counted_keys;
     std::string lines;
     for (const auto& entry : page.entries) {
       if (is_full())

@@ -99,7 +99,10 @@ int mergeable_run::print_field(const typed_value& value) {
 }
 
 int mergeable_run::read() {
-  auto r = kv_.get(opts_.key, opts_.request);
+  auto how = opts_.request;
+  if (!opts_.elements.empty())
+    how.field = opts_.elements.front();
+  auto r = kv_.get(opts_.key, how);
   if (!r.ok())
     return report(name_, {r.code, r.text, false, false});
   if (r.values.empty())

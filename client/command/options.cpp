@@ -401,10 +401,12 @@ Examples:
     "  covey --keyspace events keys --from 2025-06 --to 2025-07 --reverse");
   add_prefix(keys, out);
   add_range_and_limit(keys, out);
-  auto& count = add_command(app, "count", "Count the keys in the keyspace",
-                            "Scans the entire keyspace.\n"
-                            "Example:\n"
-                            "  covey --keyspace users count");
+  auto& count
+    = add_command(app, "count", "Count the keys in the keyspace",
+                  "Scans the keyspace, unless it is linearizable and not\n"
+                  "ordered, and no prefix is given.\n"
+                  "Example:\n"
+                  "  covey --keyspace users count");
   add_prefix(count, out);
   add_command(app, "status", "Show members, keyspaces and statistics",
               "In a cluster with several data centres, also queries every "

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/text.hpp"
 #include "covey/core/linearizable/rows/collection_parts.hpp"
+#include "covey/core/linearizable/rows/hash_fields.hpp"
 #include "covey/core/linearizable/rows/patch_rows.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 
@@ -20,6 +21,23 @@ step_result state_of_head(database& db, key_head head) {
 step_result read_key(database& db, const std::string& key) {
   auto head = find_with_value(db, key);
   return head ? state_of_head(db, std::move(*head)) : step_result{};
+}
+
+step_result read_field(database& db, const key_step& x) {
+  auto head = db.find(x.key);
+  if (!head)
+    return {};
+  step_result result{std::string{}, head->version, head->expires_at_ms};
+  std::string stored;
+  collection_items items;
+  if (head->kind == value_kind::hash) {
+    hash_fields fields{db, head};
+    if (auto found = fields.find_with_expiry(x.value))
+      items.emplace_back(x.value, stored = encode(*found));
+  }
+  if (head->kind != value_kind::string)
+    result.value = encode_items(items, head->kind);
+  return result;
 }
 
 bool condition_holds(database& db, const key_condition& x) {
@@ -68,6 +86,8 @@ step_result run_step(database& db, key_step& x) {
   switch (x.what) {
     case key_step::kind::get:
       return read_key(db, x.key);
+    case key_step::kind::get_field:
+      return read_field(db, x);
     case key_step::kind::put:
     case key_step::kind::load:
       return put_key(db, x);

@@ -38,6 +38,8 @@ void with_operation_fields(T& x, F f) {
       x.snapshot, x.in_parts, x.element_cursor);
   else if constexpr (std::is_same_v<type, range_request>)
     f(x.page, x.keys.first, x.keys.end, x.is_reverse, x.limit);
+  else if constexpr (std::is_same_v<type, count_request>)
+    f(x.page);
   else if constexpr (std::is_same_v<type, request_id>)
     f(x.high, x.low);
   else if constexpr (std::is_same_v<type, part_address>)
@@ -103,6 +105,8 @@ void with_last_field(T& x, [[maybe_unused]] F f) {
     f(x.element_spans);
   } else if constexpr (std::is_same_v<type, range_request>) {
     with_last_field(x.page, f);
+  } else if constexpr (std::is_same_v<type, page_result>) {
+    f(x.counted_keys);
   } else if constexpr (std::is_same_v<type, restore_request>) {
     f(x.standby);
   } else if constexpr (std::is_same_v<type, transaction_step>) {
@@ -326,7 +330,7 @@ std::optional<T> decode_fields(std::string_view bytes) {
 
 bool transaction::writes() const {
   return std::any_of(steps.begin(), steps.end(), [](const key_step& x) {
-    return x.what != key_step::kind::get;
+    return x.what != key_step::kind::get && x.what != key_step::kind::get_field;
   });
 }
 
@@ -474,6 +478,8 @@ std::optional<operation> decode_operation(std::string_view bytes) {
       return decode_fields<transaction_step>(body);
     case 10:
       return decode_fields<mark_request>(body);
+    case 11:
+      return decode_fields<count_request>(body);
     default:
       return std::nullopt;
   }
@@ -492,7 +498,8 @@ decode_transaction_result(std::string_view bytes) {
 }
 
 std::string encode(const page_result& x) {
-  return encode_fields(x);
+  return x.counted_keys ? encode_fields(x) + encode_fields(*x.counted_keys)
+                        : encode_fields(x);
 }
 
 std::optional<page_result> decode_page_result(std::string_view bytes) {

@@ -10,6 +10,7 @@
 #include "covey/core/linearizable/splits/split_requests.hpp"
 #include "covey/core/linearizable/transaction.hpp"
 #include "covey/core/linearizable/transactions/transaction_step.hpp"
+#include "covey/core/values/listed_key.hpp"
 #include "covey/core/values/reply.hpp"
 
 #include <variant>
@@ -107,10 +108,6 @@ private:
   uint64_t waiter_ = 0;
 };
 
-/// The least that a key without its value counts toward the size of a page, so
-/// that a reader can ask for a number of keys.
-inline constexpr size_t bytes_of_listed_key = 128;
-
 /// Reads a page of keys in the order of slot and key.
 struct page_request {
   uint32_t slot = 0;
@@ -145,12 +142,20 @@ struct range_request {
   uint32_t limit = 0;
 };
 
+/// As its `page`, but if that covers the whole partition, the result may have
+/// `counted_keys` instead of entries.
+struct count_request {
+  page_request page;
+};
+
 struct page_result {
   std::vector<std::pair<std::string, step_result>> entries;
   uint32_t next_slot = 0;
   std::string next_after_key;
   /// Not 0: the last entry has further parts.
   uint64_t next_element_cursor = 0;
+  /// Only for a `count_request`.
+  std::optional<uint64_t> counted_keys{};
 };
 
 /// Makes a restore replace or delete its key.
@@ -199,7 +204,7 @@ struct pin_request {
 using operation
   = std::variant<command_list, transaction, page_request, restore_request,
                  pin_request, feed_request, export_request, import_request,
-                 range_request, transaction_step, mark_request>;
+                 range_request, transaction_step, mark_request, count_request>;
 
 std::string encode_operation(const operation& x);
 void append_operation(const operation& x, std::string& out);

@@ -351,6 +351,8 @@ operation_result operation_runner::run_page(const operation& x,
   // A page has its own size, and whatever is stored must fit into one.
   context.limits.bytes_returned = SIZE_MAX;
   auto read = [&x](database& db) {
+    if (const auto* count = std::get_if<count_request>(&x))
+      return encode(count_page(db, count->page));
     const auto* range = std::get_if<range_request>(&x);
     return encode(range != nullptr ? read_range(db, *range)
                                    : read_page(db, std::get<page_request>(x)));
@@ -481,7 +483,8 @@ operation_result operation_runner::run_operation(operation x,
   if (snapshot_of(x) != 0 && !rows_.notes().locks.admits_any())
     return {operation_status::locked, {}, {}};
   if (std::holds_alternative<page_request>(x)
-      || std::holds_alternative<range_request>(x))
+      || std::holds_alternative<range_request>(x)
+      || std::holds_alternative<count_request>(x))
     return run_page(x, context);
   if (const auto* feed = std::get_if<feed_request>(&x))
     return run_feed(*feed, context);

@@ -192,7 +192,44 @@ void add_values(database& db, const page_request& x, page_builder& page,
   }
 }
 
+/// Deletes the keys that have expired. False if there are too many for that.
+bool remove_expired_keys(database& db) {
+  constexpr size_t max_keys = 1024;
+  auto generation = db.totals().generation;
+  auto first_ms = db.notes().next_expiry_ms;
+  auto now_ms = db.context().now_ms;
+  std::vector<std::string> due;
+  if (first_ms <= now_ms)
+    db.scan_rows(row_key::expiry(generation, first_ms, {}),
+                 row_key::expiry(generation, now_ms + 1, {}),
+                 [&due](std::string_view row, std::string_view) {
+                   due.emplace_back(
+                     row.substr(row_key::kind_prefix_bytes + sizeof(uint64_t)));
+                   return due.size() <= max_keys;
+                 });
+  if (due.size() > max_keys)
+    return false;
+  // The rows of slots that a split has taken remain for a while.
+  const auto& context = db.context();
+  for (const auto& key : due)
+    if (auto slot = context.slot_for(key);
+        context.first_slot <= slot && slot < context.end_slot)
+      db.find(key);
+  return true;
+}
+
 } // namespace
+
+page_result count_page(database& db, const page_request& x) {
+  const auto& context = db.context();
+  if (x.slot != context.first_slot || !x.after_key.empty() || !x.prefix.empty()
+      || x.last_slot + 1 < context.end_slot || !remove_expired_keys(db))
+    return read_page(db, x);
+  page_result result;
+  result.next_slot = context.end_slot;
+  result.counted_keys = count_keys(db);
+  return result;
+}
 
 page_result read_page(database& db, const page_request& x) {
   db.notes().is_background = x.snapshot != 0;

@@ -11,5 +11,7 @@ namespace covey::core {
 /// or set that one put could not store fails the database.
 page_result read_page(database& db, const page_request& x);
 page_result read_range(database& db, const range_request& x);
+/// See `count_request`.
+page_result count_page(database& db, const page_request& x);
 
 } // namespace covey::core

@@ -36,6 +36,9 @@ struct key_step {
     load = 5,
     /// As `load`, but only if the key is absent, and without a default TTL.
     restore = 6,
+    /// As `get`, but a hash has only the field that `value` names, and a value
+    /// of another type is empty. It must be the only step.
+    get_field = 7,
   };
 
   kind what = kind::get;

@@ -506,6 +506,36 @@ CAF_TEST(the ttl of a request applies only to the keys that it creates) {
   CAF_CHECK_EQUAL(increment("b", 9'000), -1);
 }
 
+CAF_TEST(a count leaves out expired keys and reads no others) {
+  for (int i = 0; i < 100; ++i)
+    call({"set", "kept" + std::to_string(i), "v"});
+  call({"set", "brief", "v", "px", "10"});
+  commit();
+  context.now_ms += 10;
+  auto count = [this](std::string prefix) {
+    count_request x{{0, slot_count - 1, {}, std::move(prefix), 1 << 20, true}};
+    return decode_page_result(run(x).bytes).value_or(page_result{});
+  };
+  auto scanned = stored.scanned_rows;
+  auto all = count("");
+  CAF_CHECK(all.counted_keys == 100U && all.entries.empty());
+  CAF_CHECK_LESS(stored.scanned_rows - scanned, 5U);
+  auto some = count("kept1");
+  CAF_CHECK(!some.counted_keys && some.entries.size() == 11);
+}
+
+CAF_TEST(a read of one field has the version of its hash and no other field) {
+  call({"hset", "h", "a", "1", "b", "2"});
+  auto read = [this](key_step::kind what, const char* field) {
+    return transact({{}, {{what, "h", field}}}).steps.at(0);
+  };
+  auto one = read(key_step::kind::get_field, "b");
+  CAF_CHECK(one.value == encode_items({{"b", "2"}}, value_kind::hash));
+  CAF_CHECK(one.version == read(key_step::kind::get, "").version);
+  CAF_CHECK(read(key_step::kind::get_field, "c").value
+            == encode_items({}, value_kind::hash));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace executor_test
