@@ -218,6 +218,9 @@ struct client_op
   /// In a linearizable keyspace, the request waits out a stall, for
   /// `core::request_hold_ms`. Other keyspaces ignore it.
   bool is_held = false;
+  /// A list of commands that needs a key of another partition continues as a
+  /// transaction across partitions, instead of failing.
+  bool may_span = false;
 
   /// Every kind of write counts as a put.
   client_verb verb() const {

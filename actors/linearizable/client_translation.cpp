@@ -302,6 +302,8 @@ bool decode_answer(const core::shared_result& x, result_form form,
                               form == result_form::page_of_records, out);
     case result_form::encoded:
     case result_form::step:
+    case result_form::first_call:
+    case result_form::first_block:
     case result_form::write:
       break;
   }
@@ -367,6 +369,37 @@ client_answer failure_answer(const core::routed_completion& x,
   return error_response(errc::bad_message,
                         "the stored result does not fit the request; use a "
                         "new request ID for each request");
+}
+
+/// Makes an atomic list of the first call of a pipeline.
+result_form keep_first_call(core::command_list& list) {
+  auto sources = std::move(list.sources);
+  auto line = std::move(list.commands.at(0));
+  auto is_block = line.front() == core::block_call;
+  list = {core::command_mode::atomic, {}, {}};
+  if (is_block) {
+    // The leader has decoded it too.
+    auto is_valid = core::decode_into(list, line.at(1));
+    COVEY_CHECK(is_valid);
+  } else {
+    list.commands.push_back(std::move(line));
+  }
+  list.sources = std::move(sources);
+  return is_block ? result_form::first_block : result_form::first_call;
+}
+
+/// What a leader returns for a pipeline that it has ended after one call.
+core::shared_bytes as_pipeline_result(const core::shared_result& x,
+                                      result_form form) {
+  if (x.status == core::operation_status::ok)
+    return form == result_form::first_block
+             ? core::shared_bytes{core::encode_array(1, x.bytes)}
+             : x.bytes;
+  if (x.status == core::operation_status::lacks_source)
+    return core::encode_array(0, {});
+  std::string failure;
+  core::append_failure(core::failure_of(x.status, x.bytes.str()), failure);
+  return core::encode_array(1, failure);
 }
 
 /// As `translate`, for the operations that no protocol has encoded.
@@ -447,9 +480,9 @@ key_spread spread_of(const client_op& op, const core::keyspace& ks) {
                                  : key_spread::together;
   const auto* transact = op.find<client_transact>();
   const auto* calls = op.find<partition_operation>();
-  if (!ks.layout.has_transactions
-      || (transact != nullptr ? !crosses_slots(op, ks)
-                              : calls == nullptr || !calls->call_keys))
+  if (transact != nullptr
+        ? !ks.layout.has_transactions || !crosses_slots(op, ks)
+        : calls == nullptr || !calls->call_keys)
     return key_spread::together;
   auto is_elsewhere = [&ks, id = range_for(op, ks).id](std::string_view key) {
     return core::partition_with_key(ks, key).id != id;
@@ -490,10 +523,19 @@ core::spanning_request to_spanning_request(client_op& op, result_form& form) {
   core::command_list list;
   auto is_valid = core::decode_into(list, calls.operation.view());
   COVEY_CHECK(is_valid);
-  auto keys = *calls.call_keys;
-  keys.resize(list.commands.size());
-  return {
-    op.keyspace, std::move(list), std::move(keys), {}, op.is<client_write>()};
+  if (list.mode == core::command_mode::pipeline)
+    form = keep_first_call(list);
+  std::optional<uint32_t> leading_slot;
+  if (op.may_span && !list.commands.empty())
+    leading_slot = calls.slot;
+  std::vector<std::optional<std::string>> keys;
+  if (calls.call_keys) {
+    keys = *calls.call_keys;
+    keys.resize(list.commands.size());
+  }
+  return {op.keyspace, std::move(list),       std::move(keys),
+          {},          op.is<client_write>(), 0,
+          leading_slot};
 }
 
 client_answer to_answer(const request_failure& x) {
@@ -505,6 +547,13 @@ client_answer to_answer(const request_failure& x) {
 
 void read_completion(core::routed_completion& x, result_form form,
                      client_answer& out) {
+  // A call that has left its partition, and may not span, fails by itself too.
+  if ((form == result_form::first_call || form == result_form::first_block)
+      && x.result.status != core::operation_status::locked) {
+    x.result.bytes = as_pipeline_result(x.result, form);
+    x.result.status = core::operation_status::ok;
+    form = result_form::encoded;
+  }
   auto is_ok = x.what == core::routed_completion::kind::done
                && x.result.status == core::operation_status::ok;
   out.homes = true;

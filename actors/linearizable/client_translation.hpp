@@ -25,6 +25,10 @@ enum class result_form : uint8_t {
   encoded,
   /// Likewise, to the driver of a transaction across partitions.
   step,
+  /// The result of a transaction that stands for the first call of a pipeline.
+  first_call,
+  /// The same, if that call is a `core::block_call`.
+  first_block,
 };
 
 struct translated_op {
@@ -50,7 +54,9 @@ enum class key_spread : uint8_t {
 
 key_spread spread_of(const client_op& op, const core::keyspace& ks);
 
-/// For an operation on several partitions. The result has no deadline yet.
+/// For an operation on several partitions, or a list of commands that has left
+/// its partition. Of a pipeline, only the first call has done so, and the
+/// result has only that call. It has no deadline yet.
 core::spanning_request to_spanning_request(client_op& op, result_form& form);
 
 /// Fills the empty `out` with everything but the id and the verb. It may take

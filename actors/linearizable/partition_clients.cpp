@@ -256,9 +256,20 @@ void partition_clients::complete(core::routed_completion&& x,
                                  const core::cluster_view& view,
                                  uint64_t now_ms) {
   auto id = x.ticket;
-  const auto& request = request_of(id);
+  auto& request = request_of(id);
   if (request.routed && x.result.status == core::operation_status::wrong_range)
     return route_again(id, view, now_ms);
+  if (request.routed
+      && x.result.status == core::operation_status::leaves_partition) {
+    auto& op = request.routed->op;
+    auto calls = op.is<partition_operation>() ? op.payload() : "";
+    auto left_us = op.deadline_us - std::min(op.deadline_us, node_->wall_us());
+    if (op.may_span && core::is_command_list(calls))
+      return begin_transaction(id, client_op{std::move(op)},
+                               now_ms + left_us / 1000);
+    if (core::has_mode(calls, core::command_mode::pipeline))
+      request.form = result_form::first_call;
+  }
   if (request.awaited) {
     auto page = x.result.status == core::operation_status::ok
                   ? core::decode_feed_page(x.result.bytes.view())

@@ -17,10 +17,11 @@ public:
   /// As many partitions as the keyspace may get; a leaderless one has 0.
   explicit key_group(uint32_t partitions = 0) : partitions_(partitions) {}
   /// For a linearizable keyspace.
-  explicit key_group(const core::keyspace& ks)
+  explicit key_group(const core::keyspace& ks, bool takes_any_keys = false)
     : partitions_(ks.layout.may_split ? core::max_partitions : ks.partitions),
-      is_ordered_(ks.layout.is_ordered), may_span_(ks.layout.has_transactions) {
-  }
+      is_ordered_(ks.layout.is_ordered),
+      may_span_(ks.layout.has_transactions || takes_any_keys),
+      takes_any_keys_(takes_any_keys) {}
 
   /// What `slot` returns if `key` is the first key.
   uint16_t slot_of(std::string_view key) const {
@@ -46,6 +47,10 @@ public:
   bool may_span() const {
     return may_span_;
   }
+  /// Only then can the keys of a single call be scattered.
+  bool takes_any_keys() const {
+    return takes_any_keys_;
+  }
   bool has_leader() const {
     return partitions_ != 0;
   }
@@ -64,6 +69,7 @@ private:
   bool is_scattered_ = false;
   bool is_ordered_ = false;
   bool may_span_ = false;
+  bool takes_any_keys_ = false;
   core::key_bytes first_;
 };
 
@@ -71,8 +77,9 @@ private:
 struct keyspace_scope {
   uint32_t keyspace = 0;
   core::consistency level;
-  /// As in `client_op`.
+  /// Both as in `client_op`.
   bool is_held = false;
+  bool may_span = false;
 
   /// The body is a `client_get`.
   client_op operation_for(std::string_view key) const {
@@ -81,6 +88,7 @@ struct keyspace_scope {
     op.level = level;
     op.latest_only = true;
     op.is_held = is_held;
+    op.may_span = may_span;
     op.key.assign(key);
     return op;
   }

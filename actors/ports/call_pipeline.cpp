@@ -41,12 +41,21 @@ inline uint64_t call_pipeline::target_of(const pending_call& x,
   return target << 1 | (x.has_leader ? 1 : 0);
 }
 
+inline bool call_pipeline::needs_one_lane(const pending_call& x,
+                                          const core::keyspace* ks) const {
+  return has_one_lane_
+         || (x.writes() && x.has_leader && ks != nullptr
+             && host_.spans_partitions(x.scope, *ks));
+}
+
 inline bool call_pipeline::may_add(const pending_call& x,
                                    const core::keyspace* ks) {
   if (lanes_.empty())
     return true;
   if (layout_of(ks) != layout_)
     return false;
+  if (needs_one_lane(x, ks))
+    return lanes_.size() == 1 && lanes_.find(last_target_) != nullptr;
   return (!publishes_ && x.messages == call_messages::none)
          || (lanes_.size() == 1 && lanes_.find(target_of(x, ks)) != nullptr);
 }
@@ -56,16 +65,22 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
     return x.finish({});
   layout_ = layout_of(ks);
   publishes_ = publishes_ || x.messages != call_messages::none;
-  auto target = last_target_ = target_of(x, ks);
-  auto*& known = lanes_[target];
-  if (known != nullptr)
+  has_one_lane_ = needs_one_lane(x, ks);
+  x.target = target_of(x, ks);
+  if (!has_one_lane_ || lanes_.empty())
+    last_target_ = x.target;
+  auto*& known = lanes_[last_target_];
+  if (known != nullptr) {
+    known->is_mixed = known->is_mixed || x.target != last_target_;
     return known->calls.push_back(x);
+  }
   auto& lane = host_.calls().lanes.take();
   known = &lane;
   lane.owner = shared_from_this();
-  lane.target = target;
+  lane.target = x.target;
   lane.omits_sources = lane.must_send_sources = lane.has_waited
-    = lane.needs_executor = false;
+    = lane.needs_executor = lane.is_mixed = lane.is_transaction = false;
+  lane.separate_calls = 0;
   lane.calls.push_back(x);
   // A full disk refuses a key's batch as a whole, so a delete that comes first
   // must not share its request with the writes that it makes room for.
@@ -78,7 +93,8 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
 void call_pipeline::send_next(call_lane& from, bool may_share) {
   if (!from.calls.first()->has_leader)
     send_to_key(from);
-  else if (auto& calls = host_.calls(); !calls.on_views.read(from))
+  else if (auto& calls = host_.calls();
+           from.is_mixed || !calls.on_views.read(from))
     calls.to_leaders.add(from, may_share);
 }
 
@@ -121,6 +137,7 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
       replies.finish_next(x);
     }
     lane.must_send_sources = count < lane.sent;
+    lane.separate_calls -= std::min(lane.separate_calls, count);
     // If the leader has stopped early, the calls of other connections must not
     // come first again.
     lane.owner->resume(lane, count == lane.sent);
@@ -154,6 +171,7 @@ void call_pipeline::close(call_lane& from) {
   lanes_.erase(from.target);
   host_.calls().lanes.release(from);
   publishes_ = publishes_ && !lanes_.empty();
+  has_one_lane_ = false;
   if (held_.empty() || !lanes_.empty())
     return;
   while (const auto* x = held_.first()) {

@@ -32,6 +32,13 @@ struct call_lane : core::pool_slot {
   bool has_waited = false;
   /// Its calls are being repeated, and must not run on a view.
   bool needs_executor = false;
+  /// It has, or has had, calls for several partitions.
+  bool is_mixed = false;
+  /// The request in flight is a transaction across partitions.
+  bool is_transaction = false;
+  /// A transaction with so many of the first calls has failed, so each of them
+  /// must succeed or fail by itself.
+  size_t separate_calls = 0;
   /// For the sources of the request in flight.
   core::source_window::reservation copies;
   /// Among the unsent lanes of its owner, or the lanes of its request.
@@ -42,7 +49,8 @@ struct call_lane : core::pool_slot {
 /// each other. Calls that arrive meanwhile form the next request. While a call
 /// may publish a message, there is only one lane, so that the message follows
 /// the earlier writes and messages of the connection, and precedes the later
-/// ones.
+/// ones. The same holds while a call writes to a keyspace in which calls can
+/// span partitions, so that the connection's writes take effect in order.
 ///
 /// The caller limits the calls in flight, and does not change the keyspace or
 /// the consistency level while there are any.
@@ -68,6 +76,8 @@ public:
 
 private:
   uint64_t target_of(const pending_call& x, const core::keyspace* ks) const;
+  /// Whether `x` and all later calls need one lane, whatever their partitions.
+  bool needs_one_lane(const pending_call& x, const core::keyspace* ks) const;
   /// Whether `x` can be sent while the open lanes have calls.
   bool may_add(const pending_call& x, const core::keyspace* ks);
   void add_to_lane(pending_call& x, const core::keyspace* ks);
@@ -87,6 +97,8 @@ private:
   uint64_t last_target_ = 0;
   /// The only lane has, or has had, a call that may publish.
   bool publishes_ = false;
+  /// The only lane has, or has had, a call that `needs_one_lane`.
+  bool has_one_lane_ = false;
   /// Calls wait here until all lanes are closed: after a split or merge, so
   /// that they do not overtake earlier calls for the same key, and around a
   /// message.

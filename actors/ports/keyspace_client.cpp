@@ -281,7 +281,7 @@ key_group keyspace_client::group_keys() const {
   const auto* ks = keyspace();
   if (ks == nullptr || !ks->is_linearizable())
     return key_group{};
-  return key_group{*ks};
+  return key_group{*ks, host_->spans_partitions(scope_, *ks)};
 }
 
 void keyspace_client::read(std::string_view key, answer_to done,
@@ -370,7 +370,7 @@ void keyspace_client::remove_unchanged(const std::string& key,
 }
 
 void keyspace_client::call(procedure_call&& x, reply_to done) const {
-  COVEY_CHECK(!x.keys.is_scattered());
+  COVEY_CHECK(!x.keys.is_scattered() || x.keys.takes_any_keys());
   auto& slots = host_->calls();
   auto& own = slots.owned_calls.take(slots);
   own.done.swap(done);
@@ -381,7 +381,8 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   own.key = own.own_key;
   own.access = x.access;
   own.may_be_stale = x.may_be_stale;
-  own.needs_executor = x.needs_executor;
+  own.is_scattered = x.keys.is_scattered();
+  own.needs_executor = x.needs_executor || own.is_scattered;
   own.messages = x.messages;
   own.sources.swap(x.sources);
   own.has_leader = x.keys.has_leader();
@@ -397,6 +398,7 @@ void keyspace_client::call(pending_call& x) const {
   const auto* ks = keyspace();
   x.has_leader = ks != nullptr && ks->is_linearizable();
   x.slot = x.has_leader ? key_group{*ks}.slot_of(x.key) : 0;
+  x.is_scattered = false;
   start(x, ks);
 }
 

@@ -23,7 +23,7 @@ struct procedure_call {
   const core::procedure& procedure;
   core::argument_list arguments;
   call_access access;
-  /// Must not be scattered.
+  /// It may be scattered only if it `takes_any_keys`.
   key_group keys;
   /// A read that a nearby replica of a linearizable keyspace may serve.
   bool may_be_stale = false;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/clients/request_accounts.hpp"
+#include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/actors/ports/request_board.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/flow/client_memory.hpp"
@@ -59,6 +60,17 @@ public:
     = 0;
 
   virtual const core::cluster_view& view() const = 0;
+  /// Only a port whose scopes `may_span` needs to know them.
+  virtual core::feature_set features() const {
+    return {};
+  }
+  /// Whether the calls of `scope` can use any keys of `ks`, whose partitions
+  /// they then need not know.
+  bool spans_partitions(const keyspace_scope& scope,
+                        const core::keyspace& ks) const {
+    return ks.layout.may_split && scope.may_span && !ks.layout.is_ordered
+           && features().has(core::feature::spanning_commands);
+  }
   virtual core::member_index self() const = 0;
   /// Whether this node is that member, or is connected to it.
   virtual bool is_up(core::member_index m) const = 0;

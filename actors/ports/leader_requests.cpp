@@ -14,6 +14,12 @@ constexpr size_t max_pipeline_request_bytes = 1 << 20;
 /// Of a request that several connections share.
 constexpr size_t max_shared_request_bytes = 64 << 10;
 constexpr size_t max_shared_calls = 256;
+/// Of the calls of a lane that go as one transaction across partitions. They
+/// are far below its limits.
+constexpr size_t max_transaction_calls = 256;
+constexpr size_t max_transaction_bytes = 256 << 10;
+/// A transaction costs three replicated writes.
+constexpr size_t min_replaced_requests = 4;
 /// A larger request waits for `prepare_buffer`.
 constexpr size_t max_unprepared_bytes = 8 << 20;
 
@@ -46,9 +52,54 @@ void for_each_sent_call(const call_lane* lane, F f) {
   }
 }
 
+/// As in `partition_operation::call_keys`.
+std::shared_ptr<const std::vector<std::optional<std::string>>>
+keys_of_sent_calls(const call_lane& from) {
+  auto result = std::make_shared<std::vector<std::optional<std::string>>>();
+  for_each_sent_call(&from, [&result](const pending_call& x) {
+    result->emplace_back(x.key);
+  });
+  return result;
+}
+
+/// Whether the call is an ordinary command whose keys are in one slot.
+bool fits_transaction(const pending_call& x) {
+  return !x.key.empty() && !x.is_scattered && x.sources.empty()
+         && x.messages == call_messages::none
+         && x.arguments.front() != core::block_call;
+}
+
+/// How many of the lane's calls should go as one transaction, or 0.
+size_t calls_for_transaction(const call_lane& from) {
+  size_t calls = 0;
+  size_t bytes = 0;
+  size_t requests = 0;
+  const pending_call* previous = nullptr;
+  for (const auto* x = from.calls.first();
+       x != nullptr && calls < max_transaction_calls && fits_transaction(*x);
+       previous = std::exchange(x, x->next), ++calls) {
+    for (const auto& argument : x->arguments)
+      bytes += argument.size();
+    if (bytes > max_transaction_bytes)
+      break;
+    requests += previous == nullptr || previous->target != x->target ? 1 : 0;
+  }
+  return requests >= min_replaced_requests ? calls : 0;
+}
+
+/// Whether some calls of a transaction could succeed without the others.
+bool may_succeed_separately(const client_answer& x) {
+  return x.code != errc::none && !x.maybe_written && x.code != errc::locked
+         && x.code != errc::unavailable && x.code != errc::timed_out;
+}
+
 void on_leader_response(keyspace_host& host, call_lane& first,
                         client_answer& response) {
   first.copies.reset();
+  if (first.is_transaction && may_succeed_separately(response)) {
+    first.separate_calls = first.sent;
+    return call_pipeline::repeat(first);
+  }
   if (response.values.empty())
     return call_pipeline::complete(host, first, response);
   auto events = take_events(response);
@@ -100,7 +151,16 @@ void leader_requests::add(call_lane& from, bool may_share) {
   request own;
   own.lanes.push_back(from);
   from.omits_sources = false;
+  auto together = from.is_mixed && from.separate_calls == 0
+                    ? calls_for_transaction(from)
+                    : 0;
+  from.is_transaction = together != 0;
+  own.may_be_stale = !from.is_transaction;
   for (const auto* x = &first; x != nullptr; x = x->next) {
+    if (from.is_transaction
+          ? own.calls == together
+          : x->target != first.target && x->messages != call_messages::only)
+      break;
     for (const auto& argument : x->arguments)
       own.bytes += argument.size() + 1;
     if (x != &first && own.bytes > max_pipeline_request_bytes)
@@ -165,6 +225,9 @@ void leader_requests::send(const request& x) {
     list.sources.emplace_back(name, *text);
   sources_.clear();
   list.waiter = lane.next != nullptr && !x.writes ? core::shared_reads : 0;
+  list.mode = lane.is_transaction ? core::command_mode::atomic
+                                  : core::command_mode::pipeline;
+  auto keys = lane.is_transaction ? keys_of_sent_calls(lane) : nullptr;
   auto& lines = list.commands;
   lines.resize(x.calls);
   auto swap_arguments = [&] {
@@ -180,7 +243,9 @@ void leader_requests::send(const request& x) {
   list.sources.clear();
   const auto& first = *lane.calls.first();
   auto op = first.scope.at_leader(
-    first.key, {core::shared_bytes::take(buffer_), first.slot}, x.writes);
+    first.key,
+    {core::shared_bytes::take(buffer_), first.slot, false, {}, std::move(keys)},
+    x.writes);
   op.may_be_stale = x.may_be_stale;
   host_.ask(std::move(op), [&host = host_, &lane](client_answer& response) {
     on_leader_response(host, lane, response);

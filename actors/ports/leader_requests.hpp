@@ -15,7 +15,8 @@ namespace covey {
 /// A request is a pipeline, whose calls run and fail one by one. Lanes that
 /// have only `gets`, or only `sets`, share one with other connections. Other
 /// calls can make the rest of a pipeline wait, and so can any call in a
-/// keyspace with splits or transactions.
+/// keyspace with splits or transactions. Calls of one lane that alternate
+/// between partitions go as one transaction, which keeps their order.
 class leader_requests {
 public:
   explicit leader_requests(keyspace_host& host) : host_(host) {}

@@ -75,7 +75,7 @@ struct pending_call {
 
   const core::procedure* procedure = nullptr;
   core::argument_list arguments;
-  /// The first key, or empty. The others are in the same slot.
+  /// The first key, or empty. It selects the partition that gets the call.
   std::string_view key;
   call_access access = call_access::reads;
   /// A read that a nearby replica of a linearizable keyspace may serve.
@@ -93,6 +93,10 @@ struct pending_call {
   bool has_leader = false;
   /// In a linearizable keyspace that is not ordered.
   uint16_t slot = 0;
+  /// Its other keys are not all in that slot.
+  bool is_scattered = false;
+  /// The `call_lane::target` that it would have by itself.
+  uint64_t target = 0;
   keyspace_scope scope;
   pending_call* next = nullptr;
   /// How long its executor has run it, once it has finished. 0: not measured.

@@ -49,6 +49,15 @@ void with_operation_fields(T& x, F f) {
   else if constexpr (std::is_same_v<type, transaction_step>)
     f(x.what, x.part, x.commits, x.may_wait, x.patience_ms, x.age_ms, x.request,
       x.keys, x.range.first, x.range.end, x.max_result_bytes, x.body);
+  else if constexpr (std::is_same_v<type, answered_calls>)
+    f(x.lines, x.replies);
+  else if constexpr (std::is_same_v<type, replay_terms>)
+    f(x.random, x.date_ms, x.clock_doubt_ms, x.replaces, x.locks_all, x.waiter,
+      x.known.first_slots, x.known.leading, x.known.answers,
+      x.known.max_guesses, x.sources);
+  else if constexpr (std::is_same_v<type, replay_report>)
+    f(x.date_ms, x.clock_doubt_ms, x.has_effects, x.calls.lines,
+      x.calls.answered, x.calls.unanswered);
   else if constexpr (std::is_same_v<type, step_reply>)
     f(x.what, x.result, x.gets, x.tokens);
   else if constexpr (std::is_same_v<type, intent>)
@@ -111,6 +120,9 @@ void with_last_field(T& x, [[maybe_unused]] F f) {
     f(x.standby);
   } else if constexpr (std::is_same_v<type, transaction_step>) {
     f(x.max_wait_ms);
+    f(x.replay);
+  } else if constexpr (std::is_same_v<type, step_reply>) {
+    f(x.replay);
   } else if constexpr (std::is_same_v<type, feed_page>) {
     f(x.figures);
   } else if constexpr (std::is_same_v<type, operation_events>) {
@@ -532,7 +544,8 @@ std::optional<import_status> decode_import_status(std::string_view bytes) {
 }
 
 std::string encode(const step_reply& x) {
-  return encode_fields(x);
+  return x.replay ? encode_fields(x) + encode_fields(*x.replay)
+                  : encode_fields(x);
 }
 
 std::optional<step_reply> decode_step_reply(std::string_view bytes) {

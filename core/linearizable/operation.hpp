@@ -265,6 +265,8 @@ struct step_reply {
   /// gets alone.
   std::string gets{};
   std::vector<watched_key> tokens{};
+  /// For a step with `replay`, if its body has run.
+  std::optional<replay_report> replay{};
 
   /// The body is a list of commands, and a watched key has changed. No other
   /// part can alter that outcome, so nothing was locked.

@@ -155,6 +155,9 @@ void operation_runner::limit_result(database& db, size_t bytes) const {
 void operation_runner::defer_if_overtaking(database& db,
                                            const command_list& x) const {
   auto& notes = db.notes();
+  // Such a client is in no line, and would wait behind all that are.
+  if (db.context().is_for_waiter)
+    notes.takes.clear();
   for (const auto& take : notes.takes)
     if (!notes.waiters.admits(waiter_of(x), take.line, take.remaining,
                               now_ms()))
@@ -324,7 +327,8 @@ void operation_runner::run_pipeline(execution_context& context,
       break;
     auto runs_later = out.status == operation_status::postponed
                       || out.status == operation_status::deferred
-                      || out.status == operation_status::locked;
+                      || out.status == operation_status::locked
+                      || out.status == operation_status::leaves_partition;
     if (runs_later && count == 0) {
       out = {out.status, {}, std::move(text)};
       return;
@@ -407,6 +411,8 @@ operation_runner::run_part(operation& x, execution_context& context,
     [&](database& db) {
       if (list != nullptr)
         take_events(db, *list, events);
+      if (context.is_for_waiter)
+        events.blocks = std::move(db.events().blocks);
       // The transaction may still be aborted, and its wake-ups with it.
       for (const auto& wake : events.wakes)
         db.notes().awaited.add(wake.key, wake.member);

@@ -105,6 +105,14 @@ enum : uint64_t {
   about_scripts = 1ULL << 37,
   /// A script whose first argument names a function of a library.
   function = 1ULL << 38,
+  /// Uses `spanning::call` for its keys in other partitions. Other commands on
+  /// several keys run on copies of them.
+  reaches_keys = 1ULL << 39,
+  /// Its first or last key is a destination whose content is not read.
+  replaces_first = 1ULL << 40,
+  replaces_last = 1ULL << 41,
+  /// An argument with `*` names further keys.
+  reads_patterns = 1ULL << 42,
 };
 
 } // namespace command_flag

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
@@ -54,6 +55,9 @@ public:
   }
   const core::cluster_view& view() const override {
     return *view_;
+  }
+  core::feature_set features() const override {
+    return allowed_features(*node_);
   }
   core::member_index self() const override {
     return node_->self;

@@ -103,10 +103,11 @@ class DifferentialCase(RedisCase):
         count: int,
         policy: str = "linearizable",
         seed: int = 0,
+        **layout: Any,
     ) -> None:
         """Sends about `count` commands to both servers, half of them in RESP3."""
         server = self.start_server()
-        keyspaces = {name: {"policy": policy} for name in ("default", "other")}
+        keyspaces = {name: {"policy": policy} | layout for name in ("default", "other")}
         settings = {"redis.databases": json.dumps([*keyspaces]), "redis.cluster": "false"}
         _, ports = self.share(self.start_redis, 1, keyspaces, **settings)
         # The server is new, but the node may have the scripts of an earlier comparison.

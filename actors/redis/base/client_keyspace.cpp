@@ -7,7 +7,7 @@ namespace covey::redis {
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
   keyspace_scope result{host.keyspace_id_of(client.database), client.level,
-                        holds_requests(client)};
+                        holds_requests(client), !client.is_on_cluster_port};
   // A command ends in the keyspaces for which its rights were checked, even if
   // a database has got another keyspace since.
   if (client.rights && &client.rights->databases() != &host.databases()) {

@@ -163,11 +163,11 @@ void add_set_operation(command_rows& out, std::string_view name,
     [](core::database& db, const line& x) {
       return core::on_rows::combine(How, db, x);
     }));
-  out.push_back(
-    row{storing_name, -3, flag::write, keep<How>, core::all_keys}.with(
-      [](core::database& db, const line& x) {
-        return core::on_rows::combine_and_store(How, db, x);
-      }));
+  out.push_back(row{storing_name, -3, flag::write | flag::replaces_first,
+                    keep<How>, core::all_keys}
+                  .with([](core::database& db, const line& x) {
+                    return core::on_rows::combine_and_store(How, db, x);
+                  }));
 }
 
 } // namespace
@@ -180,8 +180,9 @@ void add_combining_commands(command_rows& out) {
   out.push_back(row{"sintercard", -3, flag::read, sintercard, {-2, 0, 0}}.with(
     core::on_rows::sintercard));
   out.push_back(
-    row{"bitop", -4, flag::write, bitop, {2, -1, 1}}.notifies("$set").with(
-      core::on_rows::bitop));
+    row{"bitop", -4, flag::write | flag::replaces_first, bitop, {2, -1, 1}}
+      .notifies("$set")
+      .with(core::on_rows::bitop));
 }
 
 } // namespace covey::redis

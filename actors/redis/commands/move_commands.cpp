@@ -250,14 +250,15 @@ void copy(redis_call& call) {
 
 void add_move_commands(command_rows& out) {
   namespace rows = core::on_rows;
+  constexpr auto moves = flag::write | flag::replaces_last;
   out.insert(out.end(),
-             {row{"rename", 3, flag::write, rename, {1, 2, 1}}
+             {row{"rename", 3, moves, rename, {1, 2, 1}}
                 .notifies(core::rename_events)
                 .with(rows::rename),
-              row{"renamenx", 3, flag::write, renamenx, {1, 2, 1}}
+              row{"renamenx", 3, moves, renamenx, {1, 2, 1}}
                 .notifies(core::rename_events)
                 .with(rows::renamenx),
-              row{"copy", -3, flag::write | flag::db_option, copy, {1, 2, 1}}
+              row{"copy", -3, moves | flag::db_option, copy, {1, 2, 1}}
                 .merges_as(core::merge_action::in_port)
                 .notifies("gcopy_to")
                 .with(rows::copy),

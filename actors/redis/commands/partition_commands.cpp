@@ -7,6 +7,7 @@
 #include "covey/actors/redis/commands/redis_commands.hpp"
 #include "covey/actors/redis/session/spanning_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/key_by_key.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -51,21 +52,39 @@ size_t count_until_function_change(const std::vector<redis_request>& requests) {
   return 0;
 }
 
+/// Whether the keys of the command are scattered, and it cannot be divided into
+/// independent calls. `keys` is a new group of the keyspace.
+bool needs_several_slots(const redis_request& x, const key_group& keys) {
+  auto own = keys;
+  for (auto key : x.keys())
+    own.add(key);
+  // The parts of MSETNX depend on each other.
+  return own.is_scattered()
+         && (x.spec->has(flag::needs_absent_keys)
+             || !spans_slots(*x.spec, x.arguments, keys));
+}
+
+struct block_keys {
+  /// Those of all commands, and the watched ones.
+  key_group all;
+  /// False if a command `needs_several_slots`.
+  bool is_divisible = true;
+};
+
 /// Returns an error, or nil if the transaction can be atomic.
 reply check_transaction(const std::vector<redis_request>& requests,
-                        size_t database, const core::keyspace& ks,
-                        key_group& keys) {
+                        size_t database, const keyspace_client& keyspace,
+                        block_keys& out) {
+  const auto no_keys = keyspace.group_keys();
+  auto is_one_partition = keyspace.is_one_partition();
+  auto& keys = out.all;
   for (const auto& x : requests) {
-    if (goes_to_leader(x, !ks.has_slot_rules())) {
-      key_group own{ks};
-      for (auto key : x.keys()) {
+    if (goes_to_leader(x, is_one_partition)) {
+      for (auto key : x.keys())
         keys.add(key);
-        own.add(key);
-      }
-      // The parts of MSETNX depend on each other.
-      if (own.is_scattered()
-          && (x.spec->has(flag::needs_absent_keys)
-              || !spans_slots(*x.spec, x.arguments, key_group{ks})))
+      if (keys.is_scattered() && needs_several_slots(x, no_keys))
+        out.is_divisible = false;
+      if (!out.is_divisible && !keys.takes_any_keys())
         return reply::error(cross_slot_error);
     } else if ((x.spec->has(flag::exclusive) && !selects_again(x, database))
                || x.spec->keys.first != 0) {
@@ -360,10 +379,11 @@ void exec_at_leader(redis_call& call, const exec_services& with,
                     const watched_keys& watched) {
   auto keyspace = call.keyspace();
   const auto& ks = *keyspace.keyspace();
-  auto keys = keyspace.group_keys();
+  block_keys keys{keyspace.group_keys()};
   for (const auto& [key, token] : watched.tokens)
-    keys.add(key);
-  if (auto error = check_transaction(requests, call.client.database, ks, keys);
+    keys.all.add(key);
+  if (auto error
+      = check_transaction(requests, call.client.database, keyspace, keys);
       error.is_error()) {
     call.done(std::move(error));
     return;
@@ -377,10 +397,17 @@ void exec_at_leader(redis_call& call, const exec_services& with,
                   "keys; send it first, or separately"));
   auto exec = std::make_shared<prepared_exec>(with);
   exec->is_one_partition = !ks.has_slot_rules();
-  exec->no_keys = key_group{ks};
+  if (keys.is_divisible) {
+    exec->no_keys = keyspace.group_keys();
+  } else {
+    // The partition of the first key finds out which others the block needs.
+    auto first = keyspace.group_keys();
+    first.add(keys.all.first());
+    keys.all = std::move(first);
+  }
   exec->replies.resize(requests.size());
   exec->sent.reserve(requests.size());
-  auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
+  auto& body = exec->body = {keys.all, {}, false, {{}, watched.tokens}};
   body.calls.reserve(requests.size());
   body.references.reserve(requests.size());
   exec->done = std::move(call.done);

@@ -31,12 +31,14 @@ void blocked_clients::run(const redis_client& client,
     return done(out_of_memory());
   }
   auto id = client.id;
+  auto scope = scope_of(host_, client);
   blocking_command command{id,
-                           scope_of(host_, client).keyspace,
+                           scope.keyspace,
                            keys,
                            &spec,
                            std::move(line),
-                           holds_requests(client)};
+                           scope.is_held,
+                           scope.may_span};
   clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});
   host_.workers().call<core::reply>(
     port_workers::first,

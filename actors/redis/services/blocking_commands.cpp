@@ -39,11 +39,11 @@ void blocking_commands::run(blocking_command command, bool may_wait,
 void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
   for (auto id : ids) {
     const auto& x = waiters_.at(id);
-    keyspace_client{host_, {x.keyspace, {}, x.is_held}}.call_blocking(
-      {x.keys, {x.line}, x.spec->writes}, static_cast<uint32_t>(id),
-      [this, id](client_answer& a) {
-        complete(id, a);
-      });
+    keyspace_client{host_, {x.keyspace, {}, x.is_held, x.may_span}}
+      .call_blocking({x.keys, {x.line}, x.spec->writes},
+                     static_cast<uint32_t>(id), [this, id](client_answer& a) {
+                       complete(id, a);
+                     });
   }
 }
 

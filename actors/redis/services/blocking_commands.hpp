@@ -17,6 +17,8 @@ struct blocking_command {
   std::vector<std::string> line;
   /// The command waits out a stall (`core/base/request_hold.hpp`).
   bool is_held = false;
+  /// As in `client_op`.
+  bool may_span = false;
 };
 
 /// An attempt that finds nothing asks the leader to report the next change of

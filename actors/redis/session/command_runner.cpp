@@ -61,7 +61,7 @@ void command_runner::call_procedure(redis_call& call,
     return x.may_be_stale && call.arguments.size() - 1 <= max_separate_reads
              ? read_separately(call, keyspace, x.procedure)
              : run_spanning(call, keyspace);
-  if (x.keys.is_scattered())
+  if (x.keys.is_scattered() && !x.keys.takes_any_keys())
     return call.done(reply::error(cross_slot_error));
   if (may_block(spec, call.arguments))
     return blocked_.run(call.client, spec, std::move(call.arguments), x.keys,

@@ -3,6 +3,7 @@
 #include "covey/actors/redis/base/redis_errors.hpp"
 #include "covey/core/linearizable/watch_tokens.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/key_by_key.hpp"
 
 namespace covey::redis {
 
@@ -10,8 +11,7 @@ using core::reply;
 
 bool spans_slots(const core::command_spec& spec,
                  const core::argument_list& arguments, key_group keys) {
-  if (!keys.may_span() || arguments.size() < 3
-      || !(spec.has(flag::per_key | flag::array_reply) || spec.sets_pairs()))
+  if (!keys.may_span() || arguments.size() < 3 || !core::runs_key_by_key(spec))
     return false;
   spec.for_each_key(arguments, [&keys](std::string_view key) {
     keys.add(key);
@@ -21,38 +21,12 @@ bool spans_slots(const core::command_spec& spec,
 
 size_t add_call_per_key(const core::command_spec& spec,
                         core::argument_list arguments, atomic_calls& out) {
-  auto before = out.calls.size();
-  auto has_values = spec.sets_pairs();
-  // One call then fails with the command's own error.
-  if (has_values && arguments.size() % 2 == 0) {
-    out.call_keys.emplace_back(arguments[1]);
-    out.calls.push_back({arguments[0], arguments[1], {}, {}});
-    return 1;
+  auto lines = core::lines_by_key(spec, std::move(arguments));
+  for (auto& line : lines) {
+    out.call_keys.emplace_back(line[1]);
+    out.calls.push_back(std::move(line));
   }
-  for (size_t i = 1; i < arguments.size(); ++i) {
-    out.call_keys.emplace_back(arguments[i]);
-    auto& line = out.calls.emplace_back();
-    line.emplace_back(has_values ? "mset" : spec.name);
-    line.push_back(std::move(arguments[i]));
-    if (has_values)
-      line.push_back(std::move(arguments[++i]));
-  }
-  return out.calls.size() - before;
-}
-
-reply join_replies(const core::command_spec& spec, reply* first, size_t count) {
-  auto result = spec.has(flag::array_reply)         ? reply::array()
-                : spec.has(flag::needs_absent_keys) ? reply::integer(1)
-                : spec.sets_pairs()                 ? reply::ok()
-                                                    : reply::integer(0);
-  for (auto* x = first; x != first + count; ++x) {
-    if (x->is_error())
-      return std::move(*x);
-    result.number += spec.has(flag::per_key) ? x->number : 0;
-    for (auto& item : x->items)
-      result.items.push_back(std::move(item));
-  }
-  return result;
+  return lines.size();
 }
 
 void run_spanning(redis_call& call, const keyspace_client& keyspace) {

@@ -14,9 +14,6 @@ bool spans_slots(const core::command_spec& spec,
 /// Adds a call for each key of such a command, and returns how many.
 size_t add_call_per_key(const core::command_spec& spec,
                         core::argument_list arguments, atomic_calls& out);
-/// The command's reply from those of its calls, which it moves from.
-core::reply join_replies(const core::command_spec& spec, core::reply* first,
-                         size_t count);
 
 /// Runs such a command by itself.
 void run_spanning(redis_call& call, const keyspace_client& keyspace);

@@ -202,7 +202,7 @@ void warn_of_layout(const keyspace& from, const keyspace& to,
                     warning_list& out) {
   const auto& before = from.layout;
   const auto& now = to.layout;
-  std::string rules = describe_slot_rules(now.has_transactions);
+  auto rules = describe_slot_rules(now.has_transactions);
   if (!from.has_slot_rules() && to.has_slot_rules())
     out.push_back(rules + ". Until the first split, 'covey keyspace alter "
                   + to.name
@@ -290,16 +290,19 @@ void warn_of_settings_change(const epoch& x, const keyspace& from,
 
 } // namespace
 
-const char* describe_slot_rules(bool has_transactions) {
-  return has_transactions
-           ? "scripts, RENAME, LMOVE and most other commands on several keys "
-             "fail with CROSSSLOT unless their keys have the same {hash tag}; "
-             "MULTI, WATCH, MGET, MSET and DEL take any keys. SCAN, KEYS, "
-             "DBSIZE and FLUSHDB are refused in MULTI and scripts"
-           : "scripts, transactions, RENAME, MGET, MSET and all other commands "
-             "on several keys fail with CROSSSLOT unless their keys have the "
-             "same {hash tag}. SCAN, KEYS, DBSIZE and FLUSHDB are refused in "
-             "MULTI and scripts";
+std::string describe_slot_rules(bool has_transactions) {
+  return std::string{
+           "commands, scripts and MULTI blocks whose keys are in several "
+           "partitions are slower and have lower limits; keys with the same "
+           "{hash tag} stay together. SCAN, KEYS, DBSIZE and FLUSHDB are "
+           "refused "
+           "in MULTI and scripts. On the Redis cluster port, with a fixed "
+           "number "
+           "of partitions, in an ordered keyspace, or before 'covey upgrade "
+           "finish', keys of several slots "
+           "fail with CROSSSLOT"}
+         + (has_transactions ? " except in MULTI, WATCH, MGET, MSET and DEL"
+                             : "");
 }
 
 std::vector<std::string> warnings_of(const epoch& from, const epoch& to) {

@@ -14,6 +14,6 @@ namespace covey::core {
 std::vector<std::string> warnings_of(const epoch& from, const epoch& to);
 
 /// What fails in a keyspace with `has_slot_rules`.
-const char* describe_slot_rules(bool has_transactions);
+std::string describe_slot_rules(bool has_transactions);
 
 } // namespace covey::core

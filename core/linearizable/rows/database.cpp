@@ -50,6 +50,15 @@ void note_command(row_layer::change& head, value_kind kind,
             + " MB and was not applied; split it");
 }
 
+[[gnu::noinline]] void fail_foreign_key(database& db) {
+  const auto& context = db.context();
+  auto may_span = context.split.may_split && !context.split.is_ordered
+                  && context.features.has(feature::spanning_commands);
+  db.fail(may_span ? operation_status::leaves_partition
+                   : operation_status::invalid,
+          "the keys are in different partitions; give them the same hash tag");
+}
+
 } // namespace
 
 std::string reply_too_large_text(const operation_limits& limits) {
@@ -241,8 +250,7 @@ const std::string& database::head_key(std::string_view key) {
   if (!is_served && status_ == operation_status::ok)
     notes_.has_left_range = true;
   if (!is_served)
-    fail(operation_status::invalid,
-         "the keys are in different partitions; give them the same hash tag");
+    fail_foreign_key(*this);
   else
     row_key::assign_head(result, totals_.generation, slot, key);
   if (notes_.locks.is_in_use() && context_.obeys_locks
@@ -389,8 +397,9 @@ void database::remove(std::string_view key, const key_head& old,
   unlink(key, old, next);
   --totals_.keys;
   note_change(key, what, old.kind);
-  notes_.watches.deleted(public_name(key).value_or(key),
-                         next_version().counter);
+  // After a trial, the transaction would fail its own WATCH.
+  if (auto version = next_version(); !context_.is_trial)
+    notes_.watches.deleted(public_name(key).value_or(key), version.counter);
   change_row(head_key(key), [&](row_layer::change& row) {
     row.value.reset();
     note_command(row, old.kind, notes_.command, is_expiring_);

@@ -24,6 +24,7 @@
 namespace covey::core {
 
 class data_size;
+class remote_calls;
 class use_table;
 
 /// DO NOT REORDER: the numbers travel and are stored. Any status but `ok` means
@@ -58,6 +59,9 @@ enum class operation_status : uint8_t {
   /// A call names a source that neither the leader nor the request has. A
   /// pipeline ends before that call, and an atomic operation fails as a whole.
   lacks_source = 14,
+  /// The operation needs a key of another partition, and can run as a
+  /// transaction across partitions. Needs `feature::spanning_commands`.
+  leaves_partition = 15,
 };
 
 /// Such a refusal is not remembered, so that a retry can succeed once there is
@@ -160,6 +164,12 @@ struct host_context {
   message_audience* audience = nullptr;
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
+  /// Set for the leading part of a transaction across partitions.
+  remote_calls* remote = nullptr;
+  /// The changes will be discarded in any case.
+  bool is_trial = false;
+  /// The operation is a part of an attempt of a blocked client.
+  bool is_for_waiter = false;
 
   bool refuses_values() const {
     return disk_full || over_quota != nullptr;

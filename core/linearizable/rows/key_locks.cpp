@@ -33,6 +33,7 @@ void key_locks::begin_operation(uint64_t id, uint32_t member, bool writes,
 
 void key_locks::end_operation() {
   current_.takes_locks = false;
+  current_.holder = 0;
   if (waiters_.mark_served(current_.id))
     served_.push_back(current_.id);
 }
@@ -65,8 +66,9 @@ lock_waiters::waiter& key_locks::wait() {
   return x;
 }
 
-bool key_locks::begin_step(uint64_t age_ms,
-                           std::optional<uint64_t> max_wait_ms) {
+bool key_locks::begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms,
+                           uint64_t holder) {
+  current_.holder = holder;
   current_.age_ms = age_ms;
   current_.max_wait_ms = max_wait_ms;
   auto own = waiters_.all().find(current_.id);
@@ -108,7 +110,8 @@ bool key_locks::admits(std::string_view place) {
   if (current_.writes && !admits_any())
     return false;
   auto lock = held_.find(place);
-  if (lock == held_.end() && !(current_.takes_locks && is_reserved(place)))
+  if (lock == held_.end() ? !(current_.takes_locks && is_reserved(place))
+                          : lock->second == current_.holder)
     return true;
   auto& x = wait();
   x.stuck_at.reset();
@@ -131,7 +134,8 @@ bool key_locks::admits_new_locks() {
 }
 
 bool key_locks::admits_any() {
-  if (!is_locked(whole))
+  if (auto lock = held_.find(whole);
+      lock == held_.end() || lock->second == current_.holder)
     return true;
   wait();
   return false;
@@ -169,13 +173,14 @@ bool key_locks::admits_prepare() {
 }
 
 uint64_t key_locks::hold(const std::vector<std::string>& places,
-                         uint64_t now_ms) {
-  holders_.emplace(++sequence_, holder_times{now_ms, now_ms});
+                         uint64_t now_ms, uint64_t holder) {
+  if (holder == 0)
+    holders_.emplace(holder = ++sequence_, holder_times{now_ms, now_ms});
   for (const auto& place : places) {
-    auto is_new = held_.emplace(place, sequence_).second;
+    auto is_new = held_.emplace(place, holder).second;
     COVEY_CHECK(is_new);
   }
-  return sequence_;
+  return holder;
 }
 
 void key_locks::renew(uint64_t holder, uint64_t now_ms) {

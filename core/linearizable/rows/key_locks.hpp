@@ -46,8 +46,10 @@ public:
                        uint64_t now_ms);
   /// The operation is a step of a transaction that began `age_ms` ago. Returns
   /// false if it has waited for longer than `max_wait_ms` since its first try,
-  /// so that a lock is of no use to it.
-  bool begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms = {});
+  /// so that a lock is of no use to it. The locks of `holder`, if it is not 0,
+  /// do not refuse the step.
+  bool begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms = {},
+                  uint64_t holder = 0);
   /// The operation was not refused for a lock.
   void end_operation();
   /// Equal operations in one batch share their seniority until this is called.
@@ -84,8 +86,10 @@ public:
   bool is_collecting() const {
     return touched_ != nullptr;
   }
-  /// Returns the number of the new holder.
-  uint64_t hold(const std::vector<std::string>& places, uint64_t now_ms);
+  /// Gives the places to `holder`, or to a new holder if that is 0. Returns the
+  /// holder's number.
+  uint64_t hold(const std::vector<std::string>& places, uint64_t now_ms,
+                uint64_t holder = 0);
   /// The holder's driver is alive, so the holder is not stuck.
   void renew(uint64_t holder, uint64_t now_ms);
   /// The holder remains, and still delays `drain`.
@@ -117,6 +121,7 @@ private:
     bool takes_locks = false;
     bool has_met_stuck_holder = false;
     std::optional<uint64_t> max_wait_ms{};
+    uint64_t holder = 0;
   };
   struct holder_times {
     uint64_t since_ms = 0;

@@ -68,6 +68,25 @@ void intent_table::add(intent x, uint64_t now_ms) {
   hold(std::move(x), bytes, now_ms);
 }
 
+void intent_table::replace(intent x) {
+  auto& old = all_.at(x.header.id);
+  auto& locks = rows_.notes().locks;
+  auto& added = x.places;
+  added.erase(std::remove_if(added.begin(), added.end(),
+                             [&locks](const std::string& place) {
+                               return locks.is_locked(place);
+                             }),
+              added.end());
+  locks.hold(added, old.renewed_ms, old.holder);
+  x.places.insert(x.places.end(), old.stored.places.begin(),
+                  old.stored.places.end());
+  auto row = encode(x);
+  bytes_ += row.size();
+  bytes_ -= std::exchange(old.bytes, row.size());
+  rows_.put(intent_row(x.header.id), std::move(row));
+  old.stored = std::move(x);
+}
+
 void intent_table::renew(const part_id& id, uint64_t now_ms) {
   if (auto i = all_.find(id); i != all_.end()) {
     i->second.renewed_ms = now_ms;

@@ -28,6 +28,14 @@ public:
   bool has_part_of(const request_id& attempt) const;
   /// None of its places is locked.
   void add(intent x, uint64_t now_ms);
+  /// Takes the place of the part's pending intent, whose locks it keeps. No
+  /// other part has locked any of its places.
+  void replace(intent x);
+  /// The part's number in the `key_locks`; 0 if the part is unknown.
+  uint64_t holder_of(const part_id& id) const {
+    auto i = all_.find(id);
+    return i != all_.end() ? i->second.holder : 0;
+  }
   /// The driver of the part is alive. Does nothing if the part is unknown.
   void renew(const part_id& id, uint64_t now_ms);
   /// Applies the intent, and keeps a record of it if there are `others`. No

@@ -52,6 +52,25 @@ void take_effects(database& db, const partition_totals& before, intent& out) {
   out.changes = db.notes().changes.take_encoded();
 }
 
+void limit_effects(operation_limits& limits) {
+  limits.bytes_written
+    = std::min(limits.bytes_written, participant::max_effect_bytes);
+  limits.rows_written
+    = std::min(limits.rows_written, participant::max_effect_rows);
+}
+
+/// Makes every run of a part see the same time and random numbers.
+void follow_terms(const transaction_step& x, execution_context& context) {
+  const auto& terms = x.replay.value();
+  context.random = terms.random;
+  if (terms.date_ms != 0) {
+    context.now_ms = terms.date_ms;
+    context.clock_doubt_ms = terms.clock_doubt_ms;
+  }
+  context.is_for_waiter = terms.waiter != 0;
+  limit_effects(context.limits);
+}
+
 } // namespace
 
 participant::participant(leader_rows& rows, retry_memory& retries,
@@ -59,6 +78,46 @@ participant::participant(leader_rows& rows, retry_memory& retries,
                          raft::planted_bug planted)
   : rows_(rows), retries_(retries), run_body_(std::move(run_body)), term_(term),
     planted_(planted), intents_(rows, now_ms, planted) {}
+
+void participant::run_body(const transaction_step& x, operation& body,
+                           execution_context& context,
+                           const std::function<void(database&)>& on_success,
+                           step_reply& out) {
+  if (!x.replay) {
+    out.result = run_body_(body, context, on_success);
+    return;
+  }
+  auto own = context;
+  own.is_trial = x.what != step_type::prepare;
+  std::optional<remote_calls> calls;
+  if (is_valid(x.replay->known))
+    own.remote = &calls.emplace(x.replay->known);
+  const source_list sources{x.replay->sources.begin(), x.replay->sources.end()};
+  auto& report = out.replay.emplace();
+  report.date_ms = context.now_ms;
+  report.clock_doubt_ms = context.clock_doubt_ms;
+  rows_.notes().sources = &sources;
+  out.result = run_body_(body, own, [&](database& db) {
+    report.has_effects = !db.changes().changes().empty();
+    if (intent discarded; own.is_trial)
+      take_effects(db, rows_.totals(), discarded);
+    on_success(db);
+  });
+  rows_.notes().sources = nullptr;
+  if (calls)
+    report.calls = calls->take_report();
+}
+
+void participant::note_waiter(uint64_t waiter,
+                              const std::set<std::string>& places,
+                              bool leaves_lines) {
+  auto member = static_cast<uint32_t>(waiter);
+  for (const auto& place : places)
+    rows_.notes().awaited.add(row_key::key_at(place), member);
+  // BLMOVE has waited in the line of its source, which was all that it needed.
+  if (leaves_lines)
+    rows_.notes().waiters.leave({member, static_cast<uint32_t>(waiter >> 32)});
+}
 
 step_reply
 participant::evaluate(const transaction_step& x, operation& body,
@@ -94,7 +153,9 @@ participant::evaluate(const transaction_step& x, operation& body,
       reply.gets = std::move(reply.result.bytes);
   }
   if (goes_on())
-    reply.result = run_body_(body, context, on_success);
+    run_body(x, body, context, on_success, reply);
+  if (goes_on() && context.is_for_waiter)
+    note_waiter(x.replay.value().waiter, touched, x.what == step_type::prepare);
   if (!notes.locks.collect(nullptr) && goes_on())
     return reply_with_status(
       operation_status::too_large,
@@ -134,9 +195,7 @@ step_reply participant::read(const transaction_step& x, operation& body,
 
 step_reply participant::prepare_body(const transaction_step& x, operation& body,
                                      execution_context& context, intent& out) {
-  auto& limits = context.limits;
-  limits.bytes_written = std::min(limits.bytes_written, max_effect_bytes);
-  limits.rows_written = std::min(limits.rows_written, max_effect_rows);
+  limit_effects(context.limits);
   std::set<std::string> touched;
   std::optional<partition_totals> after;
   auto reply = evaluate(x, body, context, touched, [&](database& db) {
@@ -152,6 +211,9 @@ step_reply participant::prepare_body(const transaction_step& x, operation& body,
     after->keys = rows_.totals().keys;
     rows_.set_totals(*after);
   }
+  if (x.replay && out.effects.empty()
+      && is_planted(planted_, raft::planted_bug::skip_read_locks))
+    touched.clear();
   for (const auto& place : touched)
     if (!is_planted(planted_, raft::planted_bug::skip_absent_locks)
         || rows_.reader().get(
@@ -185,8 +247,40 @@ step_reply participant::refuse_prepare(const part_id& id, bool may_wait) const {
                : step_reply{verdict_type::conflict};
 }
 
+std::optional<step_reply> participant::admit_locks(const transaction_step& x) {
+  auto& locks = rows_.notes().locks;
+  auto locks_all = x.replay && x.replay->locks_all;
+  // A backup locks the partitions in no order, so only a part that holds
+  // nothing may wait for it. The drain that a part has begun does not stop it.
+  if (locks_all ? !locks.admits_any() : !locks.admits_prepare())
+    return refuse_prepare(x.part.id, false);
+  if (!locks.admits_new_locks()
+      || (locks_all && !locks.drain(key_locks::drained::locks)))
+    return refuse_prepare(x.part.id, x.may_wait);
+  return std::nullopt;
+}
+
+step_reply participant::prepare_again(transaction_step& x, operation& body,
+                                      execution_context& context) {
+  // A home that is gone has been aborted, and other parts may know that.
+  const auto* old = intents_.find(x.part.id);
+  if (old == nullptr || old->is_committed())
+    return {verdict_type::conflict};
+  intent prepared{old->header, x.patience_ms};
+  auto reply = prepare_body(x, body, context, prepared);
+  // It would wait while it holds locks in this partition and in later ones.
+  if (reply.result.status == operation_status::locked
+      || reply.result.status == operation_status::deferred)
+    return {verdict_type::conflict};
+  if (reply.what == verdict_type::done && !refuses_step(reply.result.status))
+    intents_.replace(std::move(prepared));
+  return reply;
+}
+
 step_reply participant::prepare(transaction_step& x, operation& body,
                                 execution_context& context, uint64_t now_ms) {
+  if (x.replay && x.replay->replaces)
+    return prepare_again(x, body, context);
   if (auto known
       = x.request ? retries_.find_request(x.request) : std::nullopt) {
     byte_reader in{*known};
@@ -195,13 +289,11 @@ step_reply participant::prepare(transaction_step& x, operation& body,
   if (intents_.is_full() || intents_.find(x.part.id) != nullptr)
     return {verdict_type::conflict};
   const auto* pin = std::get_if<pin_request>(&body);
-  // A backup locks the partitions in no order, so only a part that holds
-  // nothing may wait for it.
-  if (pin == nullptr && !rows_.notes().locks.admits_prepare())
-    return refuse_prepare(x.part.id, false);
-  if (pin == nullptr && !rows_.notes().locks.admits_new_locks())
-    return refuse_prepare(x.part.id, x.may_wait);
+  if (auto refusal = pin == nullptr ? admit_locks(x) : std::nullopt)
+    return std::move(*refusal);
   intent prepared{std::move(x.part), x.patience_ms};
+  if (x.replay && x.replay->locks_all)
+    prepared.places.emplace_back(key_locks::whole);
   auto reply = pin != nullptr ? prepare_pin(*pin, prepared, now_ms)
                               : prepare_body(x, body, context, prepared);
   if (reply.result.status == operation_status::locked)
@@ -274,6 +366,8 @@ step_reply participant::run_step(transaction_step& x,
     return {verdict_type::conflict};
   context.limits.bytes_returned
     = std::min<size_t>(context.limits.bytes_returned, x.max_result_bytes);
+  if (x.replay)
+    follow_terms(x, context);
   if (body && x.what == step_type::prepare)
     return prepare(x, *body, context, now_ms);
   if (pin != nullptr)
@@ -290,7 +384,9 @@ operation_result participant::run(transaction_step x, execution_context context,
     return {
       operation_status::storage_failed, {}, std::string{damaged_rows_text}};
   rows_.notes().locks.timeouts() = lock_timeouts{context.round_trip_ms};
-  auto reply = rows_.notes().locks.begin_step(x.age_ms, x.max_wait_ms)
+  auto holder
+    = x.replay && x.replay->replaces ? intents_.holder_of(x.part.id) : 0;
+  auto reply = rows_.notes().locks.begin_step(x.age_ms, x.max_wait_ms, holder)
                  ? run_step(x, context, now_ms)
                  : step_reply{verdict_type::conflict};
   if (refuses_step(reply.result.status))

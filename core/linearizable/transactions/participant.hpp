@@ -50,12 +50,24 @@ private:
                       execution_context& context,
                       std::set<std::string>& touched,
                       const std::function<void(database&)>& on_success);
+  /// Runs the body for `evaluate`, under the step's `replay` if it has one.
+  void run_body(const transaction_step& x, operation& body,
+                execution_context& context,
+                const std::function<void(database&)>& on_success,
+                step_reply& out);
+  /// Has the blocked client's node told when one of the keys changes.
+  void note_waiter(uint64_t waiter, const std::set<std::string>& places,
+                   bool leaves_lines);
   step_reply read(const transaction_step& x, operation& body,
                   execution_context& context);
   /// The reply to a prepare that has met a lock or a reservation.
   step_reply refuse_prepare(const part_id& id, bool may_wait) const;
   step_reply prepare(transaction_step& x, operation& body,
                      execution_context& context, uint64_t now_ms);
+  /// The reply if a new part may take no locks now.
+  std::optional<step_reply> admit_locks(const transaction_step& x);
+  step_reply prepare_again(transaction_step& x, operation& body,
+                           execution_context& context);
   step_reply prepare_body(const transaction_step& x, operation& body,
                           execution_context& context, intent& out);
   step_reply prepare_pin(const pin_request& x, intent& out, uint64_t now_ms);

@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/transactions/transaction_driver.hpp"
 
+#include "covey/core/linearizable/transactions/call_exchange.hpp"
 #include "covey/core/linearizable/transactions/part_renewer.hpp"
 #include "covey/core/linearizable/transactions/part_resolver.hpp"
 
@@ -18,6 +19,9 @@ constexpr uint64_t slow_read_percent = 10;
 /// The home's timeout doubles for each attempt that it has aborted, because
 /// renewals may be delayed.
 constexpr uint32_t max_timeout_doublings = 3;
+/// The keys of a script may differ in each attempt. After this many conflicts
+/// it locks whole partitions, so that it cannot starve.
+constexpr uint32_t max_conflicts_on_keys = 3;
 /// With the time of one step, it leaves time to say that nothing was written.
 constexpr uint64_t decision_margin_ms = 200;
 /// After a lock is granted, its reply and a round of prepares take up to four
@@ -45,6 +49,8 @@ public:
     limits_waits_ = !std::holds_alternative<pin_request>(request_.body);
     last_lock_ms_
       = give_up_ms_ - (limits_waits_ ? std::min(rest_ms, left_ms / 2) : 0);
+    if (request_.leading_slot && request_.call_keys.empty())
+      open_exchange();
   }
 
   void begin_attempt() {
@@ -59,10 +65,12 @@ public:
         && channel_.now_ms()
              >= (prepared_end_ != 0 ? last_lock_ms_ : give_up_ms_))
       return done_(operation_result{operation_status::locked, {}, {}});
-    parts_ = divide(request_, *ks);
-    replies_.assign(parts_.size(), {});
     if (!attempt_ || !is_planted(planted_, raft::planted_bug::reuse_attempt_id))
       attempt_ = channel_.new_attempt_id();
+    if (exchange_)
+      return begin_exchange(*ks);
+    parts_ = divide(request_, *ks);
+    replies_.assign(parts_.size(), {});
     const auto* pin = std::get_if<pin_request>(&request_.body);
     const auto* list = std::get_if<command_list>(&request_.body);
     if (pin != nullptr && pin->action != snapshot_action::pin_all)
@@ -88,6 +96,61 @@ public:
 private:
   using kind = transaction_step::kind;
   using continuation = void (transaction_driver::*)();
+
+  void open_exchange() {
+    exchange_.emplace(std::get<command_list>(request_.body),
+                      request_.leading_slot.value_or(0),
+                      channel_.new_attempt_id().low, planted_);
+    unlocked_reads_ = 0;
+  }
+
+  /// A trial finds the parts without locks, and suffices if nothing is written.
+  void begin_exchange(const keyspace& ks) {
+    auto follows_trial = std::exchange(follows_trial_, false);
+    auto is_trial = take_unlocked_read();
+    is_revising_ = false;
+    parts_ = exchange_->begin(ks, !is_trial, follows_trial);
+    replies_.assign(parts_.size(), {});
+    if (is_trial)
+      send_round(kind::read, 0, parts_.size(), &transaction_driver::revise);
+    else
+      prepare_home();
+  }
+
+  /// Runs the parts of the exchange that do not agree yet.
+  void revise() {
+    using verdict = call_exchange::verdict;
+    auto holds_locks = prepared_end_ != 0;
+    auto next = exchange_->revise(parts_, replies_);
+    if (next.what == verdict::outdated)
+      return restart();
+    if (next.what == verdict::needs_locks) {
+      unlocked_reads_ = max_unlocked_reads;
+      follows_trial_ = true;
+      return begin_attempt();
+    }
+    if (next.what != verdict::runs_again)
+      return holds_locks                    ? decide()
+             : next.what == verdict::agreed ? check_reads()
+                                            : end_reads();
+    is_revising_ = true;
+    gathered_bytes_ = 0;
+    auto old_parts = replies_.size();
+    replies_.resize(parts_.size());
+    prepared_end_ = holds_locks ? parts_.size() : 0;
+    for (auto i : next.changed) {
+      auto step = step_with_body(holds_locks ? kind::prepare : kind::read, i);
+      step.may_wait = false;
+      step.replay.value().replaces = i < old_parts;
+      step.body = std::move(parts_[i].body);
+      send_step(i, std::move(step), &transaction_driver::revise);
+    }
+  }
+
+  combined_result combine_replies() const {
+    return exchange_ ? exchange_->combine(replies_)
+                     : combine(request_, parts_, replies_);
+  }
 
   transaction_step step_for(kind what, size_t i) const {
     transaction_step step{
@@ -121,26 +184,38 @@ private:
                   });
   }
 
+  /// All but the keys and the body of such a step.
+  transaction_step step_with_body(kind what, size_t i) {
+    auto step = step_for(what, i);
+    step.may_wait = may_wait(i);
+    step.patience_ms = channel_.timeouts().abort_ms()
+                       << std::min(aborted_attempts_, max_timeout_doublings);
+    step.age_ms = channel_.now_ms() - began_ms_;
+    if (what == kind::prepare && limits_waits_)
+      step.max_wait_ms
+        = last_lock_ms_ - std::min(last_lock_ms_, channel_.now_ms());
+    step.request = i == 0 ? request_.request : request_id{};
+    step.range = parts_[i].range;
+    step.max_result_bytes = std::min(
+      max_part_result_bytes,
+      std::max<uint64_t>(max_gathered_bytes / parts_.size(), 1 << 20));
+    if (exchange_ && what != kind::check) {
+      step.max_wait_ms = step.max_wait_ms.value_or(UINT64_MAX);
+      step.replay = exchange_->terms_of(i);
+      step.replay->locks_all = conflicts_ >= max_conflicts_on_keys;
+    }
+    if (what == kind::prepare)
+      renewer_->add(i, parts_[i].address);
+    return step;
+  }
+
   /// Sends the bodies of the parts from `first` to `end`. `then` is called once
   /// all have an outcome, unless the attempt has ended.
   void send_round(kind what, size_t first, size_t end, continuation then) {
     gathered_bytes_ = first == 0 ? 0 : gathered_bytes_;
     prepared_end_ = what == kind::prepare ? end : 0;
-    auto patience_ms = channel_.timeouts().abort_ms()
-                       << std::min(aborted_attempts_, max_timeout_doublings);
     for (auto i = first; i < end; ++i) {
-      auto step = step_for(what, i);
-      step.may_wait = may_wait(i);
-      step.patience_ms = patience_ms;
-      step.age_ms = channel_.now_ms() - began_ms_;
-      if (what == kind::prepare && limits_waits_)
-        step.max_wait_ms
-          = last_lock_ms_ - std::min(last_lock_ms_, channel_.now_ms());
-      step.request = i == 0 ? request_.request : request_id{};
-      step.range = parts_[i].range;
-      step.max_result_bytes = std::min(
-        max_part_result_bytes,
-        std::max<uint64_t>(max_gathered_bytes / parts_.size(), 1 << 20));
+      auto step = step_with_body(what, i);
       // After a conflict in this round, the part may have to prepare again.
       if (!may_wait(first)) {
         step.keys = parts_[i].keys;
@@ -149,8 +224,6 @@ private:
         step.keys = std::move(parts_[i].keys);
         step.body = std::move(parts_[i].body);
       }
-      if (what == kind::prepare)
-        renewer_->add(i, parts_[i].address);
       send_step(i, std::move(step), then);
     }
   }
@@ -186,13 +259,22 @@ private:
       abort_parts(0);
       return done_(operation_result{operation_status::ok, {}, encode(reply{})});
     }
-    end_round(then);
+    auto leaves_partition = [](const step_reply& y) {
+      return y.result.status == operation_status::leaves_partition;
+    };
+    if (exchange_ || !request_.leading_slot
+        || std::none_of(replies_.begin(), replies_.end(), leaves_partition))
+      return end_round(then);
+    abort_parts(0);
+    prepared_end_ = 0;
+    open_exchange();
+    begin_attempt();
   }
 
   void end_round(continuation then) {
     std::optional<size_t> first_conflict;
     // Waiting does not help such a part, as when its range has changed.
-    auto must_restart = false;
+    auto must_restart = is_revising_;
     for (size_t i = 0; i < replies_.size(); ++i)
       if (replies_[i].what != step_reply::kind::done) {
         first_conflict = first_conflict.value_or(i);
@@ -203,6 +285,11 @@ private:
     if (!must_restart
         && !is_planted(planted_, raft::planted_bug::reuse_attempt_id))
       return wait_at(*first_conflict);
+    conflicts_ += is_revising_ && prepared_end_ != 0 ? 1 : 0;
+    restart();
+  }
+
+  void restart() {
     abort_parts(0);
     channel_.later([self = shared_from_this()] {
       self->begin_attempt();
@@ -245,7 +332,7 @@ private:
   }
 
   void end_reads() {
-    done_(combine(request_, parts_, replies_).result);
+    done_(combine_replies().result);
   }
 
   /// If no key has changed since its read, all were as read in between.
@@ -254,7 +341,7 @@ private:
       = std::any_of(replies_.begin(), replies_.end(), [](const auto& x) {
           return x.result.status != operation_status::ok;
         });
-    result_ = combine(request_, parts_, replies_);
+    result_ = combine_replies();
     if (has_failed || is_planted(planted_, raft::planted_bug::skip_read_check))
       return done_(std::move(result_.result));
     for (size_t i = 0; i < parts_.size(); ++i) {
@@ -286,7 +373,7 @@ private:
 
   void continue_prepare() {
     if (prepared_end_ == parts_.size())
-      return decide();
+      return exchange_ ? revise() : decide();
     auto last = contested_.lower_bound(prepared_end_);
     send_round(kind::prepare, prepared_end_,
                last != contested_.end() ? *last + 1 : parts_.size(),
@@ -294,7 +381,7 @@ private:
   }
 
   void decide() {
-    result_ = combine(request_, parts_, replies_);
+    result_ = combine_replies();
     replies_.clear();
     auto step = step_for(kind::decide, 0);
     step.commits = result_.commits && request_.writes;
@@ -355,6 +442,10 @@ private:
   uint32_t aborted_attempts_ = 0;
   uint32_t unlocked_reads_ = 0;
   bool has_probed_ = false;
+  /// Set if the parts are not known in advance.
+  std::optional<call_exchange> exchange_;
+  bool follows_trial_ = false;
+  uint32_t conflicts_ = 0;
   // These belong to the current attempt.
   request_id attempt_;
   std::vector<transaction_part> parts_;
@@ -362,6 +453,8 @@ private:
   /// The parts before this one were asked to prepare.
   size_t prepared_end_ = 0;
   size_t open_steps_ = 0;
+  /// Parts run in any order, so none may wait for a lock.
+  bool is_revising_ = false;
   uint64_t gathered_bytes_ = 0;
   /// The parts that have met a lock. Each ends a round, so that it may wait.
   std::set<size_t> contested_;

@@ -103,12 +103,6 @@ std::vector<transaction_part> divide_pin(const pin_request& x,
   return result;
 }
 
-combined_result malformed_part() {
-  return {{operation_status::invalid,
-           {},
-           "a partition sent a malformed result; retry"}};
-}
-
 const operation_result* first_failure(const std::vector<step_reply>& replies) {
   for (const auto& x : replies)
     if (x.result.status != operation_status::ok)
@@ -197,6 +191,12 @@ combined_result combine_commands(const command_list& x,
 
 } // namespace
 
+combined_result malformed_part() {
+  return {{operation_status::invalid,
+           {},
+           "a partition sent a malformed result; retry"}};
+}
+
 std::optional<operation_result> check_and_expand(spanning_request& x) {
   size_t items = 0;
   size_t expanded_bytes = 0;
@@ -204,7 +204,8 @@ std::optional<operation_result> check_and_expand(spanning_request& x) {
   if (const auto* steps = std::get_if<transaction>(&x.body))
     items = steps->conditions.size() + steps->steps.size();
   if (list != nullptr) {
-    if (x.call_keys.size() != list->commands.size())
+    if (x.call_keys.size() != list->commands.size()
+        && (!x.call_keys.empty() || !x.leading_slot))
       return operation_result{
         operation_status::invalid, {}, "malformed operation"};
     items = list->watched.size() + list->commands.size();
@@ -220,7 +221,8 @@ std::optional<operation_result> check_and_expand(spanning_request& x) {
         + std::to_string(max_spanning_items)
         + " keys, conditions and commands, and "
         + std::to_string(max_expanded_call_bytes >> 20)
-        + " MB of scripts, so this one was not applied; split it"};
+        + " MB of scripts, so this one was not applied; split it, or give its "
+          "keys the same {hash tag}"};
   if (list != nullptr) {
     auto references = std::exchange(list->references, {});
     for (size_t i = 0; i < references.size(); ++i)

@@ -21,6 +21,10 @@ struct spanning_request {
   request_id request{};
   bool writes = false;
   uint64_t deadline_ms = 0;
+  /// Set: the commands may use any keys. If the `call_keys` are empty, or turn
+  /// out to be incomplete, the partition of this slot leads a `call_exchange`.
+  /// The list may then be `blocking`, and have `sources`.
+  std::optional<uint32_t> leading_slot{};
 };
 
 /// Replaces references with copies. Returns an error if the request is too
@@ -47,6 +51,9 @@ struct combined_result {
   /// All conditions hold, and no part has failed.
   bool commits = false;
 };
+
+/// The result if the reply of a part does not fit its body.
+combined_result malformed_part();
 
 /// `replies` has one for each part.
 combined_result combine(const spanning_request& x,

@@ -5,6 +5,7 @@
 
 #include "covey/core/base/request_id.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
+#include "covey/core/linearizable/rows/remote_calls.hpp"
 
 #include <optional>
 
@@ -37,11 +38,39 @@ struct part_header {
   std::vector<part_address> others{};
 };
 
+/// For a part of a `call_exchange`, which runs several times, and must then
+/// give the same results.
+struct replay_terms {
+  uint64_t random = 0;
+  /// As the first run has reported them. The date 0 stands for the leader's.
+  uint64_t date_ms = 0;
+  uint64_t clock_doubt_ms = 0;
+  /// Of `prepare`: the part has an intent, which this one replaces.
+  bool replaces = false;
+  /// Of `prepare`: no other operation may write in the partition.
+  bool locks_all = false;
+  /// Not 0: the `command_list::waiter` of a blocked client.
+  uint64_t waiter = 0;
+  /// Both only for the leading part. The others have no `first_slots`.
+  known_calls known{};
+  std::vector<std::pair<std::string, std::string>> sources{};
+};
+
+/// Of one run with `replay_terms`.
+struct replay_report {
+  uint64_t date_ms = 0;
+  uint64_t clock_doubt_ms = 0;
+  bool has_effects = false;
+  /// Of the leading part.
+  call_report calls{};
+};
+
 /// The result is a `step_reply`.
 struct transaction_step {
   /// DO NOT REORDER: the numbers travel.
   enum class kind : uint8_t {
-    /// Runs a body that writes nothing, and returns tokens for its keys.
+    /// Runs a body, and returns tokens for its keys. Only with `replay` may
+    /// the body write, and its changes are then discarded.
     read = 0,
     /// As `read`, without tokens. For a pin, it only checks the range.
     check = 1,
@@ -83,6 +112,9 @@ struct transaction_step {
   /// Of `prepare`: with a lock that it got later than this after its first try,
   /// the transaction could not finish.
   std::optional<uint64_t> max_wait_ms{};
+  /// Of `read` and `prepare`. It needs `max_wait_ms`, and the feature
+  /// `spanning_commands`.
+  std::optional<replay_terms> replay{};
 
   bool writes() const {
     return what != kind::read && what != kind::check && what != kind::inquire;

@@ -29,6 +29,10 @@ namespace two_keys {
 void add_two_key_commands(std::vector<command_spec>& out);
 } // namespace two_keys
 
+namespace spanning {
+void add_borrowing_commands(std::vector<command_spec>& out);
+} // namespace spanning
+
 namespace sketches {
 void add_hyperloglog_commands(std::vector<command_spec>& out);
 } // namespace sketches

@@ -10,6 +10,7 @@
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/catalog_commands.hpp"
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/scan_options.hpp"
 #include "covey/core/values/reply_sink.hpp"
@@ -131,6 +132,9 @@ reply dispatch(const command_spec& spec, database& db,
                const command_line& line) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
+  if (db.context().remote != nullptr)
+    if (auto result = spanning::run(spec, db, line))
+      return std::move(*result);
   if (spec.on_rows != nullptr)
     return spec.on_rows(db, line);
   if (spec.has(command_flag::plain_set) && line.size() == 3) {
@@ -183,7 +187,8 @@ void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out) {
   auto start = out.size();
   encoding_sink sink{out};
-  if (spec.has(command_flag::plain_get) && line.size() == 2) {
+  if (spec.has(command_flag::plain_get) && line.size() == 2
+      && db.context().remote == nullptr) {
     db.reads() = {};
     if (auto result = get_string(db, line[1], sink, &out); !is_written(result))
       sink.add(result);

@@ -259,10 +259,12 @@ std::vector<std::string_view> keys_of_sort(const command_line& line) {
 } // namespace
 
 void add_sort_commands(std::vector<command_spec>& out) {
-  out.insert(out.end(), {command_spec{"sort", -2, command_flag::write,
-                                      sort<true>, one_key, keys_of_sort}
-                           .notifies("lsortstore"),
-                         {"sort_ro", -2, command_flag::read, sort<false>}});
+  out.insert(out.end(),
+             {command_spec{"sort", -2,
+                           command_flag::write | command_flag::reads_patterns,
+                           sort<true>, one_key, keys_of_sort}
+                .notifies("lsortstore"),
+              {"sort_ro", -2, command_flag::reads_patterns, sort<false>}});
 }
 
 } // namespace covey::core::sorting

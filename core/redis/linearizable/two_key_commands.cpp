@@ -6,6 +6,7 @@
 #include "covey/core/redis/common_subsequence.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 #include "covey/core/redis/value_command.hpp"
 
 namespace covey::core::two_keys {
@@ -13,12 +14,12 @@ namespace covey::core::two_keys {
 namespace {
 
 reply smove(database& db, const command_line& line) {
-  auto source = db.find(line[1]);
+  constexpr auto set = value_kind::set;
+  auto source = spanning::kind_of_key(db, line[1], set);
   if (!source)
     return reply::integer(0);
-  auto target = db.find(line[2]);
-  if (source->kind != value_kind::set
-      || (target && target->kind != value_kind::set))
+  if (source != set
+      || spanning::kind_of_key(db, line[2], set).value_or(set) != set)
     return reply::error(wrong_kind);
   static const auto& sismember = *find_value_command("sismember");
   static const auto& srem = *find_value_command("srem");
@@ -108,8 +109,10 @@ reply lcs(database& db, const command_line& line) {
 
 void add_two_key_commands(std::vector<command_spec>& out) {
   constexpr key_positions both{1, 2, 1};
-  out.insert(out.end(), {{"smove", 4, command_flag::write, smove, both},
-                         {"lcs", -3, command_flag::read, lcs, both}});
+  out.insert(out.end(),
+             {{"smove", 4, command_flag::write | command_flag::reaches_keys,
+               smove, both},
+              {"lcs", -3, command_flag::read, lcs, both}});
 }
 
 } // namespace covey::core::two_keys

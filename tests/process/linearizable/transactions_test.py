@@ -53,13 +53,13 @@ class SettingsTest(TransactionCase):
         covey = self.cluster.covey
         converted = covey("keyspace", "convert", "plain", "copy", "--partitions", 2)
         self.assertIn("CROSSSLOT", converted.err)
-        for options, reply in (["--dry-run"], "+OK"), ([], "-CROSSSLOT"):
+        for options, reply in (["--dry-run"], "[':0']"), ([], "-EXECABORT"):
             outcome = covey("keyspace", "alter", "default", "--transactions", "on", *options)
             self.done(outcome)
-            self.assertEqual(outcome.err.count("RENAME"), 1, outcome.err)
-            self.assertIn(reply, self.replies("SET a 1; RENAME a b")[1])
+            self.assertEqual(outcome.err.count("DBSIZE"), 1, outcome.err)
+            self.assertIn(reply, str(self.replies("MULTI; DBSIZE; EXEC")[2]))
         self.alter("--transactions", "off", "--splits", "off")
-        self.assertEqual(self.replies("SET a 1; RENAME a b"), ["+OK", "+OK"])
+        self.assertEqual(self.replies("MULTI; DBSIZE; EXEC")[2], [":0"])
 
     def test_restore_conversion_and_emptying_keep_the_setting(self):
         self.start(1, **SPANNING)
@@ -202,9 +202,6 @@ class SingleNodeTest(TransactionCase):
         self.assertEqual(self.replies(";".join([*script] * 10)), [*script.values()] * 10)
         for command in "MSET a 1 b", "MSETNX a 1 b":
             self.assertIn("wrong number of arguments", self.replies(command)[0])
-        for command in ("RENAME a b", "SUNION a b", "BLPOP a b 1", "EVAL return 2 a b",
-                        "MULTI; SET c 1; RENAME a b; EXEC", "MULTI; MSETNX a 1 b 1; EXEC"):
-            self.assertIn("-CROSSSLOT", str(self.replies(command)), command)
         self.assertEqual(self.replies("DBSIZE"), [":0"])
 
     def test_multi_and_watch_span_slots(self):

@@ -31,10 +31,11 @@ class AppsCase(ProcessTest):
 
     cluster: Any
     ports: dict[str, int]
+    keyspaces: dict[str, Any] = KEYSPACES
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.cluster = Cluster(3, KEYSPACES)
+        cls.cluster = Cluster(3, cls.keyspaces)
         cls.addClassCleanup(cls.cluster.close)
         cls.shared = [cls.cluster]
         cls.ports = with_redis(cls.cluster, **{"redis.databases": json.dumps([*KEYSPACES])})
@@ -57,6 +58,15 @@ class AppsCase(ProcessTest):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
         return stack
+
+    def wait_for_jobs(self, apps: list[App], done: Callable[[set[int]], bool]) -> None:
+        """Fails if the applications make no progress for WAIT_SECONDS."""
+        while not done(jobs := jobs_of(apps)):
+            try:
+                wait_until(lambda: jobs_of(apps) != jobs, WAIT_SECONDS, "another job")
+            except AssertionError:
+                logs = [app.failure(f"stopped after {len(app.jobs())} jobs") for app in apps]
+                self.fail("\n".join(map(str, logs)))
 
 
 class ScenariosTest(AppsCase):
@@ -137,15 +147,6 @@ class FailoverTest(AppsCase):
 
         return wait_until(healthy_leader, WAIT_SECONDS, "database 0 is healthy")
 
-    def wait_for_jobs(self, apps: list[App], done: Callable[[set[int]], bool]) -> None:
-        """Fails if the applications make no progress for WAIT_SECONDS."""
-        while not done(jobs := jobs_of(apps)):
-            try:
-                wait_until(lambda: jobs_of(apps) != jobs, WAIT_SECONDS, "another job")
-            except AssertionError:
-                logs = [app.failure(f"stopped after {len(app.jobs())} jobs") for app in apps]
-                self.fail("\n".join(map(str, logs)))
-
     def failover(self, file: str) -> None:
         stack = self.prepare(file)
         leader = self.cluster[self.leader()]
@@ -185,6 +186,13 @@ class FailoverTest(AppsCase):
 
     def test_sidekiq_runs_every_acknowledged_job(self) -> None:
         self.failover("sidekiq_app.rb")
+
+
+@unittest.skipUnless(ALL_APPS, "runs in make test-apps")
+class PartitionedScenariosTest(ScenariosTest):
+    """The same applications, without hash tags, on databases that have four partitions."""
+
+    keyspaces = {x: y | {"partitions": 4, "splits": "manual"} for x, y in KEYSPACES.items()}
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ module of tests/harness/redis_commands by its name.
 
 import importlib
 import os
+import re
 import unittest
 from pkgutil import iter_modules
 from typing import Any
@@ -18,6 +19,7 @@ from tests.harness.redis_differential import (
     SEED,
     Author,
     DifferentialCase,
+    Generator,
     draw_lines,
 )
 from tests.harness.redis_servers import has_redis_7_0
@@ -27,6 +29,17 @@ def generators() -> list[Any]:
     selected = os.environ.get("COVEY_GENERATOR")
     names = [selected] if selected else [x.name for x in iter_modules(redis_commands.__path__)]
     return [importlib.import_module(f"{redis_commands.__name__}.{name}") for name in names]
+
+
+def without_scans(command: Generator) -> Generator:
+    """With several partitions, these commands are refused in MULTI and in scripts."""
+
+    def draw(author: Author) -> Any:
+        while re.search(r"(?i)\b(scan|dbsize|flushdb)\b|'keys'", str(drawn := command(author))):
+            pass
+        return drawn
+
+    return draw
 
 
 @unittest.skipUnless(has_redis_7_0(), "redis-tools 7.0 is not installed")
@@ -39,6 +52,14 @@ class RedisCompareTest(DifferentialCase):
             with self.subTest(generator.__name__):
                 normalize = getattr(generator, "normalize", lambda words, reply: reply)
                 self.compare(generator.command, normalize, COMMANDS, seed=SEED)
+                self.doCleanups()
+
+    def test_a_keyspace_with_several_partitions(self) -> None:
+        for generator in generators():
+            with self.subTest(generator.__name__):
+                normalize = getattr(generator, "normalize", lambda words, reply: reply)
+                self.compare(without_scans(generator.command), normalize, COMMANDS // 2, seed=SEED,
+                             partitions=4, splits="manual")
                 self.doCleanups()
 
     def test_the_generators_send_every_command_that_redis_has_too(self) -> None:

@@ -282,14 +282,14 @@ void add_search_commands(std::vector<command_spec>& out) {
     {{"geosearch", -7, flag::read, run_search<syntax::search, false>},
      {"geosearchstore",
       -8,
-      flag::write,
+      flag::write | flag::replaces_first,
       run_search<syntax::search, true>,
       {1, 2, 1}},
-     command_spec{"georadius", -6, flag::write, run_search<by_position, true>,
-                  one_key, radius_keys}
+     command_spec{"georadius", -6, flag::write | flag::replaces_last,
+                  run_search<by_position, true>, one_key, radius_keys}
        .notifies("zgeoradiusstore"),
      {"georadius_ro", -6, flag::read, run_search<by_position, false>},
-     command_spec{"georadiusbymember", -5, flag::write,
+     command_spec{"georadiusbymember", -5, flag::write | flag::replaces_last,
                   run_search<by_member, true>, one_key, radius_keys}
        .notifies("zgeoradiusstore"),
      {"georadiusbymember_ro", -5, flag::read, run_search<by_member, false>}});

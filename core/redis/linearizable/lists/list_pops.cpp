@@ -5,6 +5,7 @@
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/multi_pop.hpp"
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 
 namespace covey::core::lists {
 
@@ -25,6 +26,11 @@ std::optional<side> to_side(std::string_view text) {
 /// Returns an array of up to `count` elements, or an error, or a null array if
 /// the key does not exist.
 reply pop_some(database& db, std::string_view key, side from, uint64_t count) {
+  if (spanning::is_remote(db, key))
+    return spanning::call(db, key,
+                          {from == side::left ? "lpop" : "rpop",
+                           std::string{key}, std::to_string(count)},
+                          reply::null_array());
   auto head = db.find(key);
   if (!head)
     return reply::null_array();
@@ -110,8 +116,51 @@ reply pop_from_first(database& db, const command_line& line) {
   return reply::null_array();
 }
 
+/// The hidden commands that end a move from another partition. Unlike LPUSH and
+/// RPUSH, they work on a full disk.
+constexpr std::string_view left_arrival = "lmove|lpush";
+constexpr std::string_view right_arrival = "lmove|rpush";
+
+reply push_moved(database& db, std::string_view key, side to,
+                 std::string_view element) {
+  if (spanning::is_remote(db, key))
+    return spanning::call(
+      db, key,
+      {std::string{to == side::left ? left_arrival : right_arrival},
+       std::string{key}, std::string{element}});
+  auto head = db.find(key);
+  if (head && head->kind != value_kind::list)
+    return reply::error(wrong_kind);
+  row_list list{db, head};
+  list.push(to, element);
+  list.save(key, head);
+  return {};
+}
+
+template <side To>
+reply arrive(database& db, const command_line& line) {
+  return push_moved(db, line[1], To, line[2]);
+}
+
+reply move_between_partitions(database& db, const command_line& line, side from,
+                              side to) {
+  constexpr auto list = value_kind::list;
+  auto source = spanning::kind_of_key(db, line[1], list);
+  if (!source)
+    return {};
+  if (source != list
+      || spanning::kind_of_key(db, line[2], list).value_or(list) != list)
+    return reply::error(wrong_kind);
+  auto element = pop_one(db, line[1], from);
+  if (element.what == reply::kind::bulk)
+    push_moved(db, line[2], to, element.text);
+  return element;
+}
+
 /// Adds no data, so consumers can drain a queue even if the disk is full.
 reply move_element(database& db, const command_line& line, side from, side to) {
+  if (spanning::is_remote(db, line[1]) || spanning::is_remote(db, line[2]))
+    return move_between_partitions(db, line, from, to);
   auto source = db.find(line[1]);
   if (!source)
     return {};
@@ -164,24 +213,28 @@ reply rpoplpush(database& db, const command_line& line) {
 
 void add_list_pops(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  constexpr uint32_t moves
-    = flag::write | flag::blocking | flag::takes_elements;
-  constexpr uint32_t pops = moves | flag::outwaits_type;
+  constexpr uint64_t takes
+    = flag::write | flag::takes_elements | flag::reaches_keys;
+  constexpr uint64_t moves = takes | flag::blocking;
+  constexpr uint64_t pops = moves | flag::outwaits_type;
+  constexpr uint64_t arrives = flag::write | flag::hidden;
   constexpr key_positions two_keys{1, 2, 1};
   constexpr key_positions before_timeout{1, -2, 1};
   out.insert(
     out.end(),
     {{"lpop", -2, flag::write | flag::takes_elements, pop<side::left>},
      {"rpop", -2, flag::write | flag::takes_elements, pop<side::right>},
-     command_spec{"lmpop", -4, flag::write | flag::takes_elements,
-                  pop_from_first<false>, on_rows::counted_keys}
+     command_spec{"lmpop", -4, takes, pop_from_first<false>,
+                  on_rows::counted_keys}
        .notifies(list_pop_events),
-     command_spec{"lmove", 5, flag::write | flag::takes_elements,
-                  lmove<move_element>, two_keys}
+     command_spec{"lmove", 5, takes, lmove<move_element>, two_keys}.notifies(
+       list_move_events),
+     command_spec{"rpoplpush", 3, takes, rpoplpush<move_element>, two_keys}
        .notifies(list_move_events),
-     command_spec{"rpoplpush", 3, flag::write | flag::takes_elements,
-                  rpoplpush<move_element>, two_keys}
-       .notifies(list_move_events),
+     command_spec{left_arrival, 3, arrives, arrive<side::left>}.notifies(
+       "llpush"),
+     command_spec{right_arrival, 3, arrives, arrive<side::right>}.notifies(
+       "lrpush"),
      command_spec{"blpop", -3, pops, blocking_pop<side::left>, before_timeout}
        .notifies("llpop"),
      command_spec{"brpop", -3, pops, blocking_pop<side::right>, before_timeout}

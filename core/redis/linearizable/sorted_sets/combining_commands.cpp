@@ -206,7 +206,7 @@ command_spec combining(std::string_view name) {
   };
   if (Result != output::stored)
     return {name, -3, command_flag::read, run, on_rows::counted_keys};
-  return {name, -4,      command_flag::write,
+  return {name, -4,      command_flag::write | command_flag::replaces_first,
           run,  one_key, on_rows::destination_and_counted_keys};
 }
 

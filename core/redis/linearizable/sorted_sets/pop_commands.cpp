@@ -4,6 +4,7 @@
 #include "covey/core/redis/linearizable/multi_pop.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/commands.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/with_set.hpp"
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,10 @@ constexpr const char* sorted_set_queue = "zset";
 
 /// Returns pairs of member and score, or an error.
 reply pop(database& db, std::string_view key, bool lowest, uint64_t count) {
+  if (spanning::is_remote(db, key))
+    return spanning::call(db, key,
+                          {lowest ? "zpopmin" : "zpopmax", std::string{key},
+                           std::to_string(count)});
   return with_set(db, key, [&db, key, lowest, count](sorted_set& set) {
     auto n = std::min(count, set.size());
     auto first = lowest ? 0 : set.size() - n;
@@ -105,15 +110,15 @@ reply zmpop(database& db, const command_line& line) {
 
 void add_pop_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  constexpr auto blocks
-    = flag::write | flag::blocking | flag::outwaits_type | flag::takes_elements;
+  constexpr auto takes
+    = flag::write | flag::takes_elements | flag::reaches_keys;
+  constexpr auto blocks = takes | flag::blocking | flag::outwaits_type;
   constexpr key_positions before_timeout{1, -2, 1};
   out.insert(
     out.end(),
     {{"zpopmin", -2, flag::write | flag::takes_elements, zpop<true>},
      {"zpopmax", -2, flag::write | flag::takes_elements, zpop<false>},
-     command_spec{"zmpop", -4, flag::write | flag::takes_elements, zmpop<false>,
-                  on_rows::counted_keys}
+     command_spec{"zmpop", -4, takes, zmpop<false>, on_rows::counted_keys}
        .notifies(sorted_pop_events),
      command_spec{"bzpopmin", -3, blocks, bzpop<true>, before_timeout}.notifies(
        "zzpopmin"),

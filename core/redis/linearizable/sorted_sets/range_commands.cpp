@@ -139,7 +139,11 @@ void add_range_commands(std::vector<command_spec>& out) {
   out.insert(
     out.end(),
     {{"zrange", -4, flag::returns_reads, zrange},
-     {"zrangestore", -5, flag::write, zrangestore, {1, 2, 1}},
+     {"zrangestore",
+      -5,
+      flag::write | flag::replaces_first,
+      zrangestore,
+      {1, 2, 1}},
      {"zrevrange", -4, flag::returns_reads, zrange_by<by::rank, true>},
      {"zrangebyscore", -4, flag::returns_reads, zrange_by<by::score, false>},
      {"zrevrangebyscore", -4, flag::returns_reads, zrange_by<by::score, true>},

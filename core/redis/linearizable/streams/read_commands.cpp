@@ -1,5 +1,6 @@
 // XREAD and XREADGROUP.
 
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 #include "covey/core/redis/linearizable/streams/stream_commands.hpp"
 
 #include <algorithm>
@@ -18,6 +19,8 @@ constexpr size_t max_full_reads = 4;
 /// The hidden commands that a blocked client retries.
 constexpr std::string_view blocked_xread = "xread|blocked";
 constexpr std::string_view blocked_xreadgroup = "xreadgroup|blocked";
+/// The hidden command that checks a key of another partition.
+constexpr std::string_view xread_check = "xread|check";
 
 struct read_options {
   bool in_group = false;
@@ -255,6 +258,51 @@ void wait_for_entries(database& db, const command_line& line,
   db.block(std::move(request));
 }
 
+/// Checks one key and its ID. Returns an error, or nil.
+reply find_position(database& db, std::string_view name, std::string_view text,
+                    const read_options& options, entry_id& out) {
+  if (spanning::is_remote(db, name)) {
+    std::vector<std::string> line{std::string{xread_check}, std::string{name},
+                                  std::string{text},
+                                  options.has_waited ? "1" : "0"};
+    if (options.group)
+      line.emplace_back(*options.group);
+    auto found = spanning::call(db, name, line, reply::bulk(text));
+    out = parse_id(found.text).value_or(max_id);
+    return found.is_error() ? found : reply{};
+  }
+  stream_key key{db, name};
+  if (!options.group)
+    return parse_position(key, text, options, out);
+  auto error = check_group(key, name, options);
+  return error.is_error() ? error : parse_group_position(text, out);
+}
+
+reply check_for_other_partition(database& db, const command_line& line) {
+  read_options options;
+  options.has_waited = line[3] == "1";
+  if (line.size() > 4)
+    options.group = line[4];
+  entry_id position = min_id;
+  auto error = find_position(db, line[1], line[2], options, position);
+  return error.is_error() ? error : reply::bulk(to_text(position));
+}
+
+/// As `read_key`, in any partition. `line` is the whole command.
+reply read_named_key(database& db, const command_line& line,
+                     std::string_view name, entry_id position,
+                     const read_options& options) {
+  if (!spanning::is_remote(db, name)) {
+    stream_key key{db, name};
+    return read_key(key, position, options);
+  }
+  std::vector<std::string> own{
+    line.begin(), line.begin() + static_cast<ptrdiff_t>(options.first_key)};
+  own.insert(own.end(), {std::string{name}, to_text(position)});
+  auto found = spanning::call(db, name, own);
+  return found.items.empty() ? reply{} : std::move(found.items.back());
+}
+
 template <bool InGroup, bool HasWaited>
 reply xread(database& db, const command_line& line) {
   read_options options;
@@ -267,20 +315,15 @@ reply xread(database& db, const command_line& line) {
   for (size_t i = 0; i < options.key_count; ++i) {
     const auto& name = line[options.first_key + i];
     const auto& text = line[options.first_key + options.key_count + i];
-    stream_key key{db, name};
-    auto error = options.group
-                   ? check_group(key, name, options)
-                   : parse_position(key, text, options, positions[i]);
-    if (options.group && !error.is_error())
-      error = parse_group_position(text, positions[i]);
-    if (error.is_error())
+    if (auto error = find_position(db, name, text, options, positions[i]);
+        error.is_error())
       return error;
   }
   auto result = reply::keyed({});
   for (size_t i = 0; i < options.key_count; ++i) {
     const auto& name = line[options.first_key + i];
-    stream_key key{db, name};
-    if (auto found = read_key(key, positions[i], options); found.has_items()) {
+    if (auto found = read_named_key(db, line, name, positions[i], options);
+        found.has_items()) {
       result.items.push_back(reply::bulk(name));
       result.items.push_back(std::move(found));
     }
@@ -295,9 +338,10 @@ reply xread(database& db, const command_line& line) {
 } // namespace
 
 void add_read_commands(std::vector<command_spec>& out) {
-  constexpr uint32_t reads = command_flag::blocking;
-  constexpr uint32_t writes = command_flag::blocking | command_flag::write;
-  constexpr uint32_t hidden = command_flag::hidden;
+  constexpr uint64_t reads
+    = command_flag::blocking | command_flag::reaches_keys;
+  constexpr uint64_t writes = reads | command_flag::write;
+  constexpr uint64_t hidden = command_flag::hidden;
   out.insert(
     out.end(),
     {{"xread", -4, reads | command_flag::blocks_by_option, xread<false, false>,
@@ -305,6 +349,7 @@ void add_read_commands(std::vector<command_spec>& out) {
      command_spec{"xreadgroup", -7, writes | command_flag::blocks_by_option,
                   xread<true, false>, one_key, keys_to_read<true>}
        .notifies(no_event),
+     {xread_check, -4, hidden, check_for_other_partition},
      {blocked_xread, -4, reads | hidden, xread<false, true>, one_key,
       keys_to_read<false>},
      command_spec{blocked_xreadgroup, -7, writes | hidden, xread<true, true>,

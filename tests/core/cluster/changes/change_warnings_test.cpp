@@ -77,7 +77,7 @@ CAF_TEST_FIXTURE_SCOPE(change_warnings_tests, fixture)
 
 CAF_TEST(transactions are announced and can be undone with one partition) {
   decide(set_splits("linearizable", {}, true));
-  CAF_CHECK(says("RENAME") && says("--transactions off --splits off"));
+  CAF_CHECK(says("DBSIZE") && says("--transactions off --splits off"));
   decide(set_splits("linearizable", {}, false));
   CAF_CHECK(says("splits are still allowed"));
   decide(set_splits("linearizable", mode::off, {}));
