@@ -176,6 +176,9 @@ struct partition_operation {
   /// Set: it is a `core::command_list` that may span partitions, and this has a
   /// key of each command that has any, followed by the watched keys.
   std::shared_ptr<const std::vector<std::optional<std::string>>> call_keys{};
+  /// With `call_keys`: it fails with `errc::locked` instead of queueing for a
+  /// lock, because its sender can run the commands one by one.
+  bool yields = false;
 };
 
 inline constexpr uint32_t no_such_range = UINT32_MAX;

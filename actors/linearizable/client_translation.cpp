@@ -533,9 +533,9 @@ core::spanning_request to_spanning_request(client_op& op, result_form& form) {
     keys = *calls.call_keys;
     keys.resize(list.commands.size());
   }
-  return {op.keyspace, std::move(list),       std::move(keys),
-          {},          op.is<client_write>(), 0,
-          leading_slot};
+  return {op.keyspace,  std::move(list),       std::move(keys),
+          {},           op.is<client_write>(), 0,
+          leading_slot, calls.yields};
 }
 
 client_answer to_answer(const request_failure& x) {

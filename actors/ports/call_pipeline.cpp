@@ -80,7 +80,6 @@ void call_pipeline::add_to_lane(pending_call& x, const core::keyspace* ks) {
   lane.target = x.target;
   lane.omits_sources = lane.must_send_sources = lane.has_waited
     = lane.needs_executor = lane.is_mixed = lane.is_transaction = false;
-  lane.separate_calls = 0;
   lane.calls.push_back(x);
   // A full disk refuses a key's batch as a whole, so a delete that comes first
   // must not share its request with the writes that it makes room for.
@@ -137,7 +136,8 @@ void call_pipeline::complete(keyspace_host& host, call_lane& first,
       replies.finish_next(x);
     }
     lane.must_send_sources = count < lane.sent;
-    lane.separate_calls -= std::min(lane.separate_calls, count);
+    auto& separate = lane.owner->separate_calls;
+    separate -= std::min(separate, count);
     // If the leader has stopped early, the calls of other connections must not
     // come first again.
     lane.owner->resume(lane, count == lane.sent);

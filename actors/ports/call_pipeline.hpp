@@ -36,9 +36,6 @@ struct call_lane : core::pool_slot {
   bool is_mixed = false;
   /// The request in flight is a transaction across partitions.
   bool is_transaction = false;
-  /// A transaction with so many of the first calls has failed, so each of them
-  /// must succeed or fail by itself.
-  size_t separate_calls = 0;
   /// For the sources of the request in flight.
   core::source_window::reservation copies;
   /// Among the unsent lanes of its owner, or the lanes of its request.
@@ -73,6 +70,9 @@ public:
                        client_answer& response);
   /// Sends the calls of these lanes again, to the executor of their leader.
   static void repeat(call_lane& first);
+
+  /// A transaction has failed, so this many calls go without one.
+  size_t separate_calls = 0;
 
 private:
   uint64_t target_of(const pending_call& x, const core::keyspace* ks) const;

@@ -18,8 +18,11 @@ constexpr size_t max_shared_calls = 256;
 /// are far below its limits.
 constexpr size_t max_transaction_calls = 256;
 constexpr size_t max_transaction_bytes = 256 << 10;
-/// A transaction costs three replicated writes.
-constexpr size_t min_replaced_requests = 4;
+/// A transaction costs three replicated writes, and holds locks meanwhile.
+constexpr size_t min_replaced_requests = 8;
+/// After a transaction has met a lock, so many further calls of its connection
+/// go without one. Plain writes of a hot key share their syncs.
+constexpr size_t calls_after_conflict = 1024;
 /// A larger request waits for `prepare_buffer`.
 constexpr size_t max_unprepared_bytes = 8 << 20;
 
@@ -89,15 +92,16 @@ size_t calls_for_transaction(const call_lane& from) {
 
 /// Whether some calls of a transaction could succeed without the others.
 bool may_succeed_separately(const client_answer& x) {
-  return x.code != errc::none && !x.maybe_written && x.code != errc::locked
-         && x.code != errc::unavailable && x.code != errc::timed_out;
+  return x.code != errc::none && !x.maybe_written && x.code != errc::unavailable
+         && x.code != errc::timed_out;
 }
 
 void on_leader_response(keyspace_host& host, call_lane& first,
                         client_answer& response) {
   first.copies.reset();
   if (first.is_transaction && may_succeed_separately(response)) {
-    first.separate_calls = first.sent;
+    first.owner->separate_calls
+      = first.sent + (response.code == errc::locked ? calls_after_conflict : 0);
     return call_pipeline::repeat(first);
   }
   if (response.values.empty())
@@ -151,7 +155,7 @@ void leader_requests::add(call_lane& from, bool may_share) {
   request own;
   own.lanes.push_back(from);
   from.omits_sources = false;
-  auto together = from.is_mixed && from.separate_calls == 0
+  auto together = from.is_mixed && from.owner->separate_calls == 0
                     ? calls_for_transaction(from)
                     : 0;
   from.is_transaction = together != 0;
@@ -242,10 +246,14 @@ void leader_requests::send(const request& x) {
   swap_arguments();
   list.sources.clear();
   const auto& first = *lane.calls.first();
-  auto op = first.scope.at_leader(
-    first.key,
-    {core::shared_bytes::take(buffer_), first.slot, false, {}, std::move(keys)},
-    x.writes);
+  auto op = first.scope.at_leader(first.key,
+                                  {core::shared_bytes::take(buffer_),
+                                   first.slot,
+                                   false,
+                                   {},
+                                   std::move(keys),
+                                   lane.is_transaction},
+                                  x.writes);
   op.may_be_stale = x.may_be_stale;
   host_.ask(std::move(op), [&host = host_, &lane](client_answer& response) {
     on_leader_response(host, lane, response);

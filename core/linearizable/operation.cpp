@@ -56,7 +56,7 @@ void with_operation_fields(T& x, F f) {
       x.known.first_slots, x.known.leading, x.known.answers,
       x.known.max_guesses, x.sources);
   else if constexpr (std::is_same_v<type, replay_report>)
-    f(x.date_ms, x.clock_doubt_ms, x.has_effects, x.calls.lines,
+    f(x.date_ms, x.clock_doubt_ms, x.has_effects, x.has_waited, x.calls.lines,
       x.calls.answered, x.calls.unanswered);
   else if constexpr (std::is_same_v<type, step_reply>)
     f(x.what, x.result, x.gets, x.tokens);

@@ -3,6 +3,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/linearizable/rows/data_size.hpp"
 #include "covey/core/linearizable/rows/hash_fields.hpp"
+#include "covey/core/linearizable/rows/remote_calls.hpp"
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/linearizable/rows/use_table.hpp"
 
@@ -47,7 +48,8 @@ void note_command(row_layer::change& head, value_kind kind,
           "the operation writes more than "
             + std::to_string(limits.rows_written) + " rows or "
             + std::to_string(limits.bytes_written >> 20)
-            + " MB and was not applied; split it");
+            + " MB and was not applied; split it"
+            + (db.notes().locks.is_collecting() ? hash_tag_advice : ""));
 }
 
 [[gnu::noinline]] void fail_foreign_key(database& db) {

@@ -66,14 +66,17 @@ lock_waiters::waiter& key_locks::wait() {
   return x;
 }
 
-bool key_locks::begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms,
-                           uint64_t holder) {
+key_locks::step_try key_locks::begin_step(uint64_t age_ms,
+                                          std::optional<uint64_t> max_wait_ms,
+                                          uint64_t holder) {
   current_.holder = holder;
   current_.age_ms = age_ms;
   current_.max_wait_ms = max_wait_ms;
   auto own = waiters_.all().find(current_.id);
-  return !max_wait_ms || own == waiters_.all().end()
-         || now_ms_ < own->second.too_late_ms;
+  if (own == waiters_.all().end())
+    return step_try::first;
+  return !max_wait_ms || now_ms_ < own->second.too_late_ms ? step_try::repeated
+                                                           : step_try::too_late;
 }
 
 bool key_locks::should_reserve_all(size_t keys) const {

@@ -32,6 +32,8 @@ public:
   /// The record of a commit is a holder without locks.
   enum class drained : uint8_t { holders, locks };
 
+  enum class step_try : uint8_t { first, repeated, too_late };
+
   /// While this is false, nothing else needs to be called for an operation.
   bool is_in_use() const {
     return touched_ != nullptr || !holders_.empty() || !waiters_.all().empty()
@@ -44,12 +46,12 @@ public:
   /// `id` is the same for all attempts of the operation. `now_ms` is monotonic.
   void begin_operation(uint64_t id, uint32_t member, bool writes,
                        uint64_t now_ms);
-  /// The operation is a step of a transaction that began `age_ms` ago. Returns
-  /// false if it has waited for longer than `max_wait_ms` since its first try,
-  /// so that a lock is of no use to it. The locks of `holder`, if it is not 0,
-  /// do not refuse the step.
-  bool begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms = {},
-                  uint64_t holder = 0);
+  /// The operation is a step of a transaction that began `age_ms` ago. It is
+  /// too late if it has waited for longer than `max_wait_ms` since its first
+  /// try, so that a lock is of no use to it. The locks of `holder`, if it is
+  /// not 0, do not refuse the step.
+  step_try begin_step(uint64_t age_ms, std::optional<uint64_t> max_wait_ms = {},
+                      uint64_t holder = 0);
   /// The operation was not refused for a lock.
   void end_operation();
   /// Equal operations in one batch share their seniority until this is called.

@@ -23,7 +23,7 @@ std::string too_many_remote_calls_text() {
   return "the operation sends more than "
          + std::to_string(remote_calls::max_calls) + " commands or "
          + std::to_string(remote_calls::max_bytes >> 20)
-         + " MB between partitions, and was not applied";
+         + " MB between partitions, and was not applied" + hash_tag_advice;
 }
 
 remote_calls::remote_calls(const known_calls& known)
@@ -31,14 +31,22 @@ remote_calls::remote_calls(const known_calls& known)
   report_.lines.resize(known.answers.size());
 }
 
-const std::string* remote_calls::find_similar(size_t partition,
-                                              std::string_view line) {
-  auto [index, is_new] = by_line_.try_emplace(partition);
+const std::string* remote_calls::find_similar(size_t partition) {
+  auto [entry, is_new] = by_line_.try_emplace(partition);
+  auto& index = entry->second;
   const auto& [lines, replies] = known_.answers[partition];
-  for (size_t i = 0; is_new && i < lines.size(); ++i)
-    index->second[lines[i]] = &replies[i];
-  auto found = index->second.find(line);
-  return found != index->second.end() ? found->second : nullptr;
+  const auto& made = report_.lines[partition];
+  for (size_t i = 0; is_new && i < lines.size(); ++i) {
+    auto& equal = index[lines[i]];
+    equal.replies.push_back(&replies[i]);
+    // All calls before the latest one have had exact replies.
+    equal.made += i + 1 < made.size() ? 1 : 0;
+  }
+  auto found = index.find(made.back());
+  if (found == index.end())
+    return nullptr;
+  auto& equal = found->second;
+  return equal.replies[std::min(equal.made++, equal.replies.size() - 1)];
 }
 
 std::optional<reply> remote_calls::call(uint32_t slot,
@@ -64,8 +72,8 @@ std::optional<reply> remote_calls::call(uint32_t slot,
   has_diverged_[partition] = !is_exact;
   if (report_.unanswered > known_.max_guesses)
     return std::nullopt;
-  if (found == nullptr)
-    found = find_similar(partition, made.back());
+  if (!is_exact)
+    found = find_similar(partition);
   return found != nullptr ? decode_reply(*found) : std::move(guess);
 }
 

@@ -13,6 +13,11 @@
 
 namespace covey::core {
 
+/// Ends the error texts for the limits of operations across partitions.
+inline constexpr const char* hash_tag_advice
+  = "; keys with the same {hash tag} are always in one partition, where the "
+    "limits are higher";
+
 /// Encoded command lines or replies, in the order in which they run.
 using encoded_calls = std::vector<std::string>;
 
@@ -68,6 +73,9 @@ public:
   /// so that one run finds many calls. Nothing: the run must stop.
   std::optional<reply> call(uint32_t slot, const std::vector<std::string>& line,
                             reply guess);
+  bool has_guessed() const {
+    return report_.unanswered != 0;
+  }
   /// The run has stopped at a limit, and not for lack of a reply.
   bool has_exceeded_limits() const {
     return is_over_limits_ && report_.unanswered == 0;
@@ -77,15 +85,22 @@ public:
   }
 
 private:
-  /// The reply to the same line at any position.
-  const std::string* find_similar(size_t partition, std::string_view line);
+  /// The replies to equal lines, and how many of those the run has sent.
+  struct equal_calls {
+    std::vector<const std::string*> replies;
+    size_t made = 0;
+  };
+
+  /// For the partition's latest call, which is the k-th with its line: the k-th
+  /// reply to that line, or else the last one. Null if there is none.
+  const std::string* find_similar(size_t partition);
 
   const known_calls& known_;
   call_report report_;
   /// The partitions whose calls have differed from the answered ones.
   std::vector<bool> has_diverged_;
   /// By partition, built when it is first needed.
-  std::map<size_t, std::map<std::string_view, const std::string*>> by_line_;
+  std::map<size_t, std::map<std::string_view, equal_calls>> by_line_;
   size_t bytes_ = 0;
   bool is_over_limits_ = false;
 };

@@ -14,6 +14,12 @@ void work_meter::begin_operation() {
   verdict_ = verdict::proceed;
   units_ = 0;
   small_bytes_ = limits_.small_bytes;
+  end_us_ = UINT64_MAX;
+}
+
+void work_meter::end_soon() {
+  if (end_us_ == UINT64_MAX)
+    end_us_ = limits_.cpu_us() + limits_.slice_us;
 }
 
 void work_meter::begin_script() {
@@ -32,7 +38,7 @@ work_meter::verdict work_meter::check() {
   if (!has_started_)
     start_us_ = now_us;
   has_started_ = true;
-  if (now_us - start_us_ > limits_.operation_us)
+  if (now_us - start_us_ > limits_.operation_us || now_us > end_us_)
     return verdict_ = verdict::too_long;
   if (now_us - start_us_ <= limits_.slice_us)
     return verdict_;

@@ -40,6 +40,9 @@ public:
   void begin_operation();
   /// From now on, `kill_script` can end the operation once it is long.
   void begin_script();
+  /// The result of the operation will be discarded, so it is `too_long` after
+  /// one further slice.
+  void end_soon();
   /// Calls `check` when enough work has added up.
   verdict count(size_t bytes) {
     units_ += 1 + bytes / unit_bytes;
@@ -91,6 +94,7 @@ private:
   verdict verdict_ = verdict::proceed;
   size_t units_ = 0;
   uint64_t start_us_ = 0;
+  uint64_t end_us_ = UINT64_MAX;
   std::atomic<script_state> script_{script_state::none};
   std::atomic<bool> has_met_long_{false};
   std::atomic<bool> is_cancelled_{false};

@@ -15,10 +15,6 @@ constexpr uint64_t guesses_per_answer = 4;
 /// With locks, each run of a deterministic script gets further than the last.
 constexpr size_t max_runs_without_progress = 16;
 
-constexpr const char* hash_tag_advice
-  = "; keys with the same {hash tag} are always in one partition, where the "
-    "limits are higher";
-
 size_t common_calls(const encoded_calls& x, const encoded_calls& y) {
   return static_cast<size_t>(
     std::mismatch(x.begin(), x.end(), y.begin(), y.end()).first - x.begin());
@@ -34,8 +30,8 @@ call_exchange::call_exchange(command_list list, uint32_t slot, uint64_t seed,
                              raft::planted_bug planted)
   : list_(std::move(list)), slot_(slot), seed_(seed), planted_(planted) {}
 
-std::vector<transaction_part>
-call_exchange::begin(const keyspace& ks, bool holds_locks, bool continues) {
+std::vector<transaction_part> call_exchange::begin(const keyspace& ks,
+                                                   bool holds_locks) {
   std::vector<uint32_t> first_slots;
   for (const auto& range : partition_ranges(ks))
     first_slots.push_back(range.slots.first);
@@ -47,25 +43,26 @@ call_exchange::begin(const keyspace& ks, bool holds_locks, bool continues) {
     known_.leading = static_cast<uint32_t>(known_.partition_of(slot_));
   }
   holds_locks_ = holds_locks;
-  is_leader_behind_ = has_met_change_ = false;
+  has_met_change_ = false;
   answered_ = rounds_ = runs_without_progress_ = 0;
   failure_ = {};
   partitions_.clear();
   std::vector<bool> is_watched(shares_.size());
   for (const auto& x : list_.watched)
     is_watched[known_.partition_of(slot_of(x.key, true))] = true;
+  // Keys that were computed from a contested one will probably differ. Locking
+  // them first would only stop the transaction that needs them.
+  auto begins_with_contested
+    = holds_locks
+      && std::any_of(shares_.begin(), shares_.end(),
+                     std::mem_fn(&share::is_contested));
+  is_leader_behind_ = true;
   std::vector<transaction_part> parts;
   for (size_t i = 0; i < shares_.size(); ++i) {
     auto& x = shares_[i];
-    x = {{},
-         std::move(x.wanted),
-         {},
-         false,
-         {},
-         false,
-         continues ? x.date_ms : 0,
-         x.clock_doubt_ms};
-    if (is_leading(i) || is_watched[i] || !x.wanted.empty())
+    x = {{}, std::move(x.wanted), {}, x.is_contested};
+    auto is_needed = is_leading(i) || !x.wanted.empty();
+    if (is_watched[i] || (begins_with_contested ? x.is_contested : is_needed))
       prepare_run(i, parts);
   }
   return parts;
@@ -112,8 +109,8 @@ replay_terms call_exchange::terms_of(size_t part) const {
   uint64_t answers = 0;
   for (const auto& x : known_.answers)
     answers += x.lines.size();
-  if (guesses_)
-    result.known.max_guesses = min_guesses + guesses_per_answer * answers;
+  result.known.max_guesses
+    = std::min(max_guesses_, min_guesses + guesses_per_answer * answers);
   if (sends_sources_)
     result.sources = list_.sources;
   return result;
@@ -169,7 +166,8 @@ bool call_exchange::is_behind(size_t partition) const {
 }
 
 call_exchange::verdict call_exchange::fail(std::string text) {
-  failure_ = {operation_status::too_large, {}, std::move(text)};
+  failure_
+    = {operation_status::too_large, {}, std::move(text) + hash_tag_advice};
   return verdict::failed;
 }
 
@@ -187,7 +185,8 @@ std::optional<call_exchange::verdict> call_exchange::judge_failure() {
                         && !std::exchange(sends_sources_, true);
     // A call that follows a guess may never be made.
     if (lacks_source || unanswered_ > 1) {
-      guesses_ = guesses_ && lacks_source;
+      if (!lacks_source)
+        max_guesses_ = (unanswered_ - 1) / 2;
       is_leader_behind_ = true;
       return std::nullopt;
     }
@@ -222,10 +221,31 @@ std::optional<call_exchange::verdict> call_exchange::judge() {
   return agrees ? std::optional{verdict::agreed} : std::nullopt;
 }
 
+std::vector<size_t> call_exchange::drop_old_dates(bool has_waited) {
+  std::vector<size_t> result;
+  auto goes_on = is_leader_behind_ || unanswered_ != 0;
+  for (size_t i = 0; i < shares_.size(); ++i)
+    goes_on = goes_on || is_behind(i);
+  for (auto i : partitions_) {
+    auto& x = shares_[i];
+    // The last part has taken its date after all waits.
+    auto is_old = has_waited && i != partitions_.back() && x.has_effects;
+    if (is_leading(i) ? !is_old && !goes_on : !is_old)
+      continue;
+    x.date_ms = 0;
+    if (is_leading(i))
+      is_leader_behind_ = true;
+    else
+      result.push_back(i);
+  }
+  return result;
+}
+
 call_exchange::next_round
 call_exchange::revise(std::vector<transaction_part>& parts,
                       const std::vector<step_reply>& replies) {
   ++rounds_;
+  auto has_waited = false;
   for (size_t part = 0; part < partitions_.size(); ++part) {
     auto partition = partitions_[part];
     auto& x = shares_[partition];
@@ -238,30 +258,32 @@ call_exchange::revise(std::vector<transaction_part>& parts,
     if (last.replay) {
       x.date_ms = last.replay->date_ms;
       x.clock_doubt_ms = last.replay->clock_doubt_ms;
+      x.is_contested = x.is_contested || last.replay->has_waited;
+      has_waited = has_waited || last.replay->has_waited;
     }
     if (is_leading(partition))
       take_calls(last);
     else
       take_replies(partition, last.result);
   }
-  if (auto result = judge())
-    return {*result};
   next_round next;
-  for (size_t i = 0; i < shares_.size() && !is_leader_behind_; ++i)
-    if (is_behind(i))
+  if (holds_locks_ && rounds_ == 1)
+    for (auto i : drop_old_dates(has_waited))
       next.changed.push_back(prepare_run(i, parts));
-  if (next.changed.empty())
+  if (auto result = next.changed.empty() ? judge() : std::nullopt)
+    return {*result};
+  for (size_t i = 0; i < shares_.size() && !is_leader_behind_; ++i)
+    if (!shares_[i].is_awaited && is_behind(i))
+      next.changed.push_back(prepare_run(i, parts));
+  if (is_leader_behind_ || next.changed.empty())
     next.changed.push_back(prepare_run(known_.leading, parts));
   return next;
 }
 
 combined_result
 call_exchange::combine(const std::vector<step_reply>& replies) const {
-  if (auto result = failure_; result.status != operation_status::ok) {
-    if (result.status == operation_status::too_large)
-      result.bytes += hash_tag_advice;
-    return {std::move(result)};
-  }
+  if (failure_.status != operation_status::ok)
+    return {failure_};
   auto result = replies[shares_[known_.leading].part.value()].result;
   auto events = decode_events(events_).value_or(operation_events{});
   events.wakes.clear();

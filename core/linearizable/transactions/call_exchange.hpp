@@ -40,10 +40,13 @@ public:
   call_exchange(command_list list, uint32_t slot, uint64_t seed,
                 raft::planted_bug planted);
 
-  /// Returns the parts that are known so far, in the order of their ranges. All
-  /// must run. Unless it `continues` a trial, the attempt takes new dates.
-  std::vector<transaction_part> begin(const keyspace& ks, bool holds_locks,
-                                      bool continues);
+  /// Returns the parts with which an attempt begins, in the order of their
+  /// ranges. All must run.
+  std::vector<transaction_part> begin(const keyspace& ks, bool holds_locks);
+  /// The part has met a lock, so the next attempt takes its locks first.
+  void note_conflict(size_t part) {
+    shares_[partitions_[part]].is_contested = true;
+  }
   /// For the step that runs a part. `replaces` and `locks_all` are not set.
   replay_terms terms_of(size_t part) const;
   /// `replies` has the last reply of each part. It gives the changed parts a
@@ -61,6 +64,8 @@ private:
     /// What the leading part has asked for, and what has last run.
     encoded_calls wanted;
     encoded_calls sent;
+    /// It has met a lock, in any attempt.
+    bool is_contested = false;
     bool is_awaited = false;
     /// The failure of its last run, if any.
     operation_result failure{};
@@ -74,6 +79,9 @@ private:
   }
   /// Adds the partition's part if it has none, and writes its body.
   size_t prepare_run(size_t partition, std::vector<transaction_part>& parts);
+  /// After the first round with locks. Returns the parts that must run again
+  /// because their dates may precede writes that they have waited for.
+  std::vector<size_t> drop_old_dates(bool has_waited);
   void take_calls(const step_reply& x);
   void take_replies(size_t partition, const operation_result& x);
   /// Whether the partition must run the calls that are wanted.
@@ -92,7 +100,8 @@ private:
   /// The partition of each part.
   std::vector<size_t> partitions_;
   bool sends_sources_ = false;
-  bool guesses_ = true;
+  /// Lowered whenever a call that follows a guess fails.
+  uint64_t max_guesses_ = UINT64_MAX;
   // These belong to the current attempt.
   bool holds_locks_ = false;
   /// Of the last run of the leading part.

@@ -104,6 +104,7 @@ void participant::run_body(const transaction_step& x, operation& body,
     on_success(db);
   });
   rows_.notes().sources = nullptr;
+  rows_.notes().is_draining = false;
   if (calls)
     report.calls = calls->take_report();
 }
@@ -386,9 +387,13 @@ operation_result participant::run(transaction_step x, execution_context context,
   rows_.notes().locks.timeouts() = lock_timeouts{context.round_trip_ms};
   auto holder
     = x.replay && x.replay->replaces ? intents_.holder_of(x.part.id) : 0;
-  auto reply = rows_.notes().locks.begin_step(x.age_ms, x.max_wait_ms, holder)
+  auto this_try
+    = rows_.notes().locks.begin_step(x.age_ms, x.max_wait_ms, holder);
+  auto reply = this_try != key_locks::step_try::too_late
                  ? run_step(x, context, now_ms)
                  : step_reply{verdict_type::conflict};
+  if (reply.replay)
+    reply.replay->has_waited = this_try == key_locks::step_try::repeated;
   if (refuses_step(reply.result.status))
     return std::move(reply.result);
   return {operation_status::ok, {}, encode(reply)};

@@ -106,10 +106,9 @@ private:
 
   /// A trial finds the parts without locks, and suffices if nothing is written.
   void begin_exchange(const keyspace& ks) {
-    auto follows_trial = std::exchange(follows_trial_, false);
     auto is_trial = take_unlocked_read();
     is_revising_ = false;
-    parts_ = exchange_->begin(ks, !is_trial, follows_trial);
+    parts_ = exchange_->begin(ks, !is_trial);
     replies_.assign(parts_.size(), {});
     if (is_trial)
       send_round(kind::read, 0, parts_.size(), &transaction_driver::revise);
@@ -126,7 +125,6 @@ private:
       return restart();
     if (next.what == verdict::needs_locks) {
       unlocked_reads_ = max_unlocked_reads;
-      follows_trial_ = true;
       return begin_attempt();
     }
     if (next.what != verdict::runs_again)
@@ -187,13 +185,16 @@ private:
   /// All but the keys and the body of such a step.
   transaction_step step_with_body(kind what, size_t i) {
     auto step = step_for(what, i);
-    step.may_wait = may_wait(i);
+    step.may_wait = may_wait(i) && !request_.yields;
     step.patience_ms = channel_.timeouts().abort_ms()
                        << std::min(aborted_attempts_, max_timeout_doublings);
     step.age_ms = channel_.now_ms() - began_ms_;
     if (what == kind::prepare && limits_waits_)
       step.max_wait_ms
         = last_lock_ms_ - std::min(last_lock_ms_, channel_.now_ms());
+    // The home waits for one release at most.
+    if (what == kind::prepare && request_.yields)
+      step.max_wait_ms = 0;
     step.request = i == 0 ? request_.request : request_id{};
     step.range = parts_[i].range;
     step.max_result_bytes = std::min(
@@ -279,9 +280,15 @@ private:
       if (replies_[i].what != step_reply::kind::done) {
         first_conflict = first_conflict.value_or(i);
         must_restart = must_restart || may_wait(i);
+        if (exchange_)
+          exchange_->note_conflict(i);
       }
     if (!first_conflict)
       return (this->*then)();
+    if (request_.yields) {
+      abort_parts(0);
+      return done_(operation_result{operation_status::locked, {}, {}});
+    }
     if (!must_restart
         && !is_planted(planted_, raft::planted_bug::reuse_attempt_id))
       return wait_at(*first_conflict);
@@ -444,7 +451,6 @@ private:
   bool has_probed_ = false;
   /// Set if the parts are not known in advance.
   std::optional<call_exchange> exchange_;
-  bool follows_trial_ = false;
   uint32_t conflicts_ = 0;
   // These belong to the current attempt.
   request_id attempt_;

@@ -25,6 +25,8 @@ struct spanning_request {
   /// out to be incomplete, the partition of this slot leads a `call_exchange`.
   /// The list may then be `blocking`, and have `sources`.
   std::optional<uint32_t> leading_slot{};
+  /// It ends with the status `locked` instead of queueing for a lock.
+  bool yields = false;
 };
 
 /// Replaces references with copies. Returns an error if the request is too

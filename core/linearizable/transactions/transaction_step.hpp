@@ -61,6 +61,8 @@ struct replay_report {
   uint64_t date_ms = 0;
   uint64_t clock_doubt_ms = 0;
   bool has_effects = false;
+  /// An earlier try of the step has met a lock.
+  bool has_waited = false;
   /// Of the leading part.
   call_report calls{};
 };

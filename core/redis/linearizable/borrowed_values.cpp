@@ -6,6 +6,7 @@
 #include "covey/core/linearizable/rows/string_pieces.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
+#include "covey/core/redis/linearizable/spanning_calls.hpp"
 
 #include <algorithm>
 
@@ -32,7 +33,8 @@ reply lend(database& db, const command_line& line) {
             "the command would copy more than "
               + std::to_string(max_lent_elements) + " elements or "
               + std::to_string(remote_calls::max_bytes >> 20)
-              + " MB of one key between partitions, and was not applied");
+              + " MB of one key between partitions, and was not applied"
+              + hash_tag_advice);
   auto packed
     = !is_wanted ? std::string{}
       : is_string
@@ -43,15 +45,16 @@ reply lend(database& db, const command_line& line) {
      reply::integer(static_cast<int64_t>(head->expires_at_ms))});
 }
 
-/// The arguments are the key and the label of its change, followed by a packed
-/// value and its expiry time unless the key is deleted.
+/// The arguments are the key, the label of its change and the name of the
+/// command, followed by a packed value and its expiry time unless the key is
+/// deleted. The name outlives the operation.
 reply store(database& db, const command_line& line) {
   auto& changes = db.notes().changes.items();
   auto first = changes.size();
-  db.notes().command = "restore";
-  if (line.size() == 5)
-    store_packed(db, line[1], std::string{line[3]},
-                 static_cast<uint64_t>(to_integer(line[4]).value_or(0)));
+  db.notes().command = line[3];
+  if (line.size() == 6)
+    store_packed(db, line[1], std::string{line[4]},
+                 static_cast<uint64_t>(to_integer(line[5]).value_or(0)));
   else if (auto head = db.find(line[1]))
     db.remove(line[1], *head);
   for (auto i = first; i < changes.size(); ++i)
@@ -138,17 +141,25 @@ public:
   }
 
   /// Passes the changes, or the failure, to the partitions.
-  void write_back(database& to) {
+  void write_back(const command_spec& spec, database& to) {
+    auto was_draining = to.notes().is_draining;
     for (const auto& change : std::exchange(notes_.changes.items(), {})) {
-      std::vector<std::string> line{std::string{store_command}, change.key,
-                                    change.label};
+      std::vector<std::string_view> line{store_command, change.key,
+                                         change.label, spec.name};
       auto now = lend(db_, {lend_command, change.key, "1"});
+      auto expiry = now.has_items() ? std::to_string(now.items[1].number) : "";
       if (now.has_items())
-        line.insert(line.end(), {std::move(now.items[0].text),
-                                 std::to_string(now.items[1].number)});
-      if (db_.status() == operation_status::ok)
-        run_step(to, line);
+        line.insert(line.end(), {now.items[0].text, expiry});
+      if (db_.status() != operation_status::ok)
+        break;
+      if (is_remote(to, change.key))
+        call(to, change.key, {line.begin(), line.end()});
+      else
+        store(to, line);
+      // RENAME deletes as much as it stores, so a full keyspace allows it.
+      to.notes().is_draining = to.notes().is_draining || !now.has_items();
     }
+    to.notes().is_draining = was_draining;
     if (db_.status() != operation_status::ok)
       to.fail(db_.status(), db_.error());
   }
@@ -180,7 +191,7 @@ reply run_on_borrowed_values(const command_spec& spec, database& db,
     scratch_run scratch{db.context(), values};
     auto result = scratch.run(spec, line, keys);
     if (std::none_of(keys.begin(), keys.end(), is_missing)) {
-      scratch.write_back(db);
+      scratch.write_back(spec, db);
       return result;
     }
   }
@@ -190,7 +201,7 @@ reply run_on_borrowed_values(const command_spec& spec, database& db,
 void add_borrowing_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
   out.emplace_back(lend_command, 3, flag::hidden, lend);
-  out.emplace_back(store_command, -3, flag::hidden | flag::write, store);
+  out.emplace_back(store_command, -4, flag::hidden | flag::write, store);
 }
 
 } // namespace covey::core::spanning

@@ -13,4 +13,7 @@ namespace covey::core::spanning {
 reply run_on_borrowed_values(const command_spec& spec, database& db,
                              const command_line& line);
 
+/// The hidden commands that read and write the keys.
+void add_borrowing_commands(std::vector<command_spec>& out);
+
 } // namespace covey::core::spanning

@@ -21,7 +21,7 @@ const command_table& on_rows::linearizable_commands() {
     function_store::add_catalog_commands(all);
     sorting::add_sort_commands(all);
     two_keys::add_two_key_commands(all);
-    spanning::add_borrowing_commands(all);
+    spanning::add_spanning_commands(all);
     sketches::add_hyperloglog_commands(all);
     return command_table{std::move(all)};
   }();

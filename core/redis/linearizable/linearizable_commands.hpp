@@ -30,7 +30,7 @@ void add_two_key_commands(std::vector<command_spec>& out);
 } // namespace two_keys
 
 namespace spanning {
-void add_borrowing_commands(std::vector<command_spec>& out);
+void add_spanning_commands(std::vector<command_spec>& out);
 } // namespace spanning
 
 namespace sketches {

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/key_by_key.hpp"
 #include "covey/core/redis/linearizable/borrowed_values.hpp"
+#include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/value_command.hpp"
 
@@ -10,6 +11,15 @@
 namespace covey::core::spanning {
 
 namespace {
+
+/// Lets the further calls of a part exceed the size quota, as the operation
+/// may.
+constexpr std::string_view drain_command = "quota|drain";
+
+reply begin_draining(database& db, const command_line&) {
+  db.notes().is_draining = true;
+  return {};
+}
 
 /// SORT with BY or GET.
 bool reads_by_pattern(const command_spec& spec, const command_line& line) {
@@ -49,10 +59,19 @@ reply run_key_by_key(const command_spec& spec, database& db,
 
 reply call(database& db, std::string_view key,
            const std::vector<std::string>& line, reply guess) {
-  auto& remote = *db.context().remote;
-  auto result = db.count_read(0) ? remote.call(db.context().slot_for(key), line,
-                                               std::move(guess))
-                                 : std::nullopt;
+  const auto& context = db.context();
+  auto& remote = *context.remote;
+  auto slot = context.slot_for(key);
+  auto goes_on = db.count_read(0);
+  if (goes_on && db.notes().is_draining && context.over_quota != nullptr)
+    goes_on
+      = remote.call(slot, {std::string{drain_command}, std::string{key}}, {})
+          .has_value();
+  auto result
+    = goes_on ? remote.call(slot, line, std::move(guess)) : std::nullopt;
+  // A guess can send a script into an endless loop.
+  if (remote.has_guessed() && context.meter != nullptr)
+    context.meter->end_soon();
   if (remote.has_exceeded_limits())
     db.fail(operation_status::too_large, too_many_remote_calls_text());
   else if (!result)
@@ -97,6 +116,11 @@ std::optional<reply> run(const command_spec& spec, database& db,
     return std::nullopt;
   return runs_key_by_key(spec) ? run_key_by_key(spec, db, line, keys)
                                : run_on_borrowed_values(spec, db, line);
+}
+
+void add_spanning_commands(std::vector<command_spec>& out) {
+  out.emplace_back(drain_command, 2, command_flag::hidden, begin_draining);
+  add_borrowing_commands(out);
 }
 
 } // namespace covey::core::spanning

@@ -93,6 +93,45 @@ class OneNodeTest(TransactionCase):
         self.assertTrue(client.rename("a", "{a}2"))
         self.assertTrue(client.rename("b", "{a}2"))
 
+    def test_time_does_not_go_back_for_scripts_that_wait_for_each_other(self):
+        script = """
+            local time = redis.call('time')
+            local now = time[1] * 1000000 + time[2]
+            local last = tonumber(redis.call('get', 'a') or 0)
+            redis.call('incr', KEYS[1])
+            redis.call('set', 'a', string.format('%.0f', now))
+            return now - last"""
+        gaps = []
+        ends = [
+            self.in_background(lambda x=self.connect(), key=key: gaps.append(x.eval(script, 1, key)))
+            for key in ("b", "c", "d", "{a}2") * 2
+        ]
+        self.wait_for(gaps, 200)
+        for end in ends:
+            end()
+        self.assertGreaterEqual(min(gaps), 0)
+
+    def test_a_guess_does_not_make_a_script_endless(self):
+        script = """
+            local sum = 0
+            for i = 1, 100 / redis.call('incr', 'a') do sum = sum + 1 end
+            return sum"""
+        self.assertEqual(self.connect().eval(script, 1, "b"), 100)
+
+    def test_a_script_moves_a_long_queue(self):
+        client = self.connect()
+        client.rpush("b", *range(1000))
+        script = """
+            local job = redis.call('lpop', 'b')
+            while job do
+              redis.call('hset', 'job:' .. job, 'state', 'active')
+              redis.call('rpush', KEYS[1], job)
+              job = redis.call('lpop', 'b')
+            end"""
+        client.eval(script, 1, "a")
+        self.assertEqual(client.lrange("a", 0, -1), [b"%d" % x for x in range(1000)])
+        self.assertEqual(client.dbsize(), 1001)
+
     def test_pipelined_writes_take_effect_in_order(self):
         reader = self.connect()
 
@@ -109,9 +148,10 @@ class OneNodeTest(TransactionCase):
             self.assertEqual(replies, sorted(replies, key=lambda x: int(x[1:])))
         end()
         # One command that fails takes no other with it.
-        replies = self.replies(f"INCR a; INCR b; SET {'k' * 100_000} v; INCR c; INCR d; GET a")
-        self.assertIn("too large", replies.pop(2))
-        self.assertEqual(replies, [":405"] * 4 + [b"405"])
+        each = "INCR a; INCR b; INCR c; INCR d"
+        replies = self.replies(f"{each}; SET {'k' * 100_000} v; {each}; GET a")
+        self.assertIn("too large", replies.pop(4))
+        self.assertEqual(replies, [":405"] * 4 + [":406"] * 4 + [b"406"])
 
     def test_the_cluster_port_keeps_the_rules_of_redis_cluster(self):
         with Connection(self.ports["n1"] + CLUSTER_PORT_OFFSET) as connection:
@@ -122,6 +162,24 @@ class OneNodeTest(TransactionCase):
 
 
 class ClusterTest(TransactionCase):
+    def test_a_consumer_drains_a_keyspace_that_has_reached_its_quota(self):
+        self.start(1, **SPLIT)
+        client = self.connect()
+        client.rpush("a", "job1", "job2")
+        self.alter("--max-mb", 1)
+        fillers = itertools.count()
+
+        def is_full():
+            reply = connection.run(["SET", f"filler{next(fillers)}", random.randbytes(20_000)])
+            return reply.startswith("-OOM")
+
+        connection = self.open()
+        wait_until(is_full, WAIT_SECONDS, "the quota is reached")
+        script = "return redis.call('rpush', 'b', redis.call('lpop', KEYS[1]))"
+        self.assertEqual(client.eval(script, 1, "a"), 1)
+        self.assertEqual(client.lmove("a", "b", "LEFT", "RIGHT"), b"job2")
+        self.assertTrue(client.rename("b", "c"))
+
     def test_a_queue_loses_no_job_while_it_splits_and_a_node_is_killed(self):
         self.start(3, splits="manual")
         added, finished = [], []

@@ -194,6 +194,11 @@ class PartitionedScenariosTest(ScenariosTest):
 
     keyspaces = {x: y | {"partitions": 4, "splits": "manual"} for x, y in KEYSPACES.items()}
 
+    def test_channels_redis(self) -> None:
+        """Its `flush` runs KEYS in a script, which several partitions do not allow."""
+        with self.assertRaisesRegex(AssertionError, "only in a keyspace with one partition"):
+            super().test_channels_redis()
+
 
 if __name__ == "__main__":
     skips.main()

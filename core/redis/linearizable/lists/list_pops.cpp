@@ -139,6 +139,7 @@ reply push_moved(database& db, std::string_view key, side to,
 
 template <side To>
 reply arrive(database& db, const command_line& line) {
+  db.notes().command = "lmove";
   return push_moved(db, line[1], To, line[2]);
 }
 
