@@ -13,6 +13,13 @@ constexpr size_t max_changed_rows = 250'000;
 /// One operation may write 128 MB.
 constexpr size_t max_changed_bytes = 256 << 20;
 
+/// They take about 40 MB. Further collections are copied although they stay.
+constexpr size_t max_staying_collections = 1'000'000;
+
+std::string kind_prefix(const std::string& row) {
+  return row.substr(0, row_key::kind_prefix_bytes);
+}
+
 } // namespace
 
 range_copy::range_copy(leader_rows& rows, const execution_context& context,
@@ -20,7 +27,9 @@ range_copy::range_copy(leader_rows& rows, const execution_context& context,
   : rows_(rows), places_(places_after_split(context.split)),
     hash_tags_(context.hash_tags), is_ordered_(context.split.is_ordered),
     planted_(planted), generation_(rows.totals().generation),
-    sections_{row_key::data(generation_),
+    sections_{kind_prefix(row_key::head(generation_, 0, {})),
+              kind_prefix(row_key::elements(generation_, 0)),
+              kind_prefix(row_key::expiry(generation_, 0, {})),
               std::string{row_key::garbage} + row_key::data(generation_),
               std::string{row_key::requests}},
     cursor_(sections_.front()) {
@@ -52,9 +61,56 @@ bool range_copy::is_foreign_expiry(std::string_view row) const {
     row_key::place(is_ordered_ ? 0 : slot_of(key, hash_tags_), key));
 }
 
+bool range_copy::is_staying_element(std::string_view row) const {
+  const auto& elements = sections_[1];
+  return !staying_.empty() && row.substr(0, elements.size()) == elements
+         && staying_.count(byte_reader{row.substr(elements.size())}.u64()) != 0;
+}
+
+void range_copy::note_head(std::string_view row, std::string_view value,
+                           bool is_scanned) {
+  std::string_view unused;
+  auto head = row_key::is_head(row) ? decode_head(value, unused) : std::nullopt;
+  if (!head || head->collection == 0)
+    return;
+  if (!is_key_in_range(row)) {
+    if (is_scanned && staying_.size() < max_staying_collections)
+      staying_.insert(head->collection);
+  } else if (staying_.erase(head->collection) != 0 && section_ > 0) {
+    key_span rows{row_key::elements(generation_, head->collection),
+                  row_key::elements(generation_, head->collection + 1)};
+    // Changes of the rows ahead of the scan are not noted.
+    if (!is_behind_scan(rows.end))
+      rows.end = cursor_;
+    if (rows.first < rows.end)
+      missed_.push_back(std::move(rows));
+  }
+}
+
+size_t range_copy::add_missed_rows(std::string& effects, size_t max_bytes) {
+  size_t bytes = 0;
+  while (!missed_.empty() && bytes < max_bytes) {
+    auto& rest = missed_.front();
+    rows_.reader().scan(std::exchange(rest.first, {}), rest.end,
+                        [&](std::string_view row, std::string_view value) {
+                          if (bytes >= max_bytes) {
+                            rest.first = row;
+                            return false;
+                          }
+                          append_effect(effects, row, value);
+                          bytes
+                            += copied_row_overhead + row.size() + value.size();
+                          return true;
+                        });
+    if (rest.first.empty())
+      missed_.pop_front();
+  }
+  return bytes;
+}
+
 bool range_copy::is_copied(std::string_view row, std::string_view value) const {
   if (!row_key::is_head(row) || is_key_in_range(row))
-    return !is_foreign_expiry(row);
+    return !is_foreign_expiry(row) && !is_staying_element(row);
   std::string_view unused;
   auto head = decode_head(value, unused);
   return head && head->collection != 0;
@@ -70,7 +126,7 @@ bool range_copy::is_behind_scan(std::string_view row) const {
 void range_copy::note_drop(std::string_view prefix) {
   auto row = std::string{row_key::garbage}.append(prefix);
   if (auto bytes = copied_row_overhead + row.size();
-      prefix.rfind(sections_.front(), 0) == 0
+      prefix.rfind(row_key::data(generation_), 0) == 0
       && changed_.emplace(row, bytes).second)
     changed_bytes_ += bytes;
 }
@@ -84,9 +140,11 @@ void range_copy::note_change(std::string_view row,
                       && (row.front() == row_key::requests.front()
                           || row.front() == row_key::garbage.front());
   if (has_overflowed_ || is_forgotten || !is_behind_scan(row)
-      || is_foreign_expiry(row)
+      || is_foreign_expiry(row) || is_staying_element(row)
       || is_planted(planted_, raft::planted_bug::drop_changes_in_split))
     return;
+  if (value)
+    note_head(row, *value, false);
   if (is_key_in_range(row)) {
     keys_ += value ? 1 : 0;
     keys_ -= rows_.reader().get(row) ? 1 : 0;
@@ -117,7 +175,7 @@ void range_copy::add_changes(std::string& effects, size_t max_bytes) {
 }
 
 size_t range_copy::add_page(std::string& effects, size_t max_bytes) {
-  size_t bytes = 0;
+  auto bytes = add_missed_rows(effects, max_bytes);
   size_t overhead = 0;
   while (section_ < sections_.size()) {
     rows_.reader().scan(std::exchange(cursor_, {}),
@@ -127,6 +185,7 @@ size_t range_copy::add_page(std::string& effects, size_t max_bytes) {
                             cursor_ = row;
                             return false;
                           }
+                          note_head(row, value, true);
                           if (is_copied(row, value))
                             append_effect(effects, row, value);
                           keys_ += is_key_in_range(row) ? 1 : 0;

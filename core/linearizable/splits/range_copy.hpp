@@ -6,12 +6,14 @@
 #include "covey/core/raft/group_state.hpp"
 
 #include <array>
+#include <deque>
+#include <unordered_set>
 
 namespace covey::core {
 
 /// Scans the rows once, and repeats each row that changes behind the scan. An
-/// element's row does not name its key, so all collections are copied, and the
-/// target trims those of other slots.
+/// element's row does not name its key, so the heads come first, and tell which
+/// collections stay. The target trims any other collections of those slots.
 class range_copy {
 public:
   /// Observes `rows`, which outlive this object. The context has the split.
@@ -28,7 +30,7 @@ public:
 
   /// The effects so far add up to the current rows.
   bool is_complete() const {
-    return section_ == sections_.size() && changed_.empty();
+    return section_ == sections_.size() && changed_.empty() && missed_.empty();
   }
   /// The keys were flushed, or too many changes have piled up.
   bool is_broken() const {
@@ -48,8 +50,14 @@ public:
 private:
   bool is_key_in_range(std::string_view row) const;
   bool is_foreign_expiry(std::string_view row) const;
+  bool is_staying_element(std::string_view row) const;
   bool is_copied(std::string_view row, std::string_view value) const;
   bool is_behind_scan(std::string_view row) const;
+  /// Learns from a row whether its collection stays. Only the scan can find
+  /// that it does, because no element has been copied by then.
+  void note_head(std::string_view row, std::string_view value, bool is_scanned);
+  /// Appends rows of `missed_`, and returns the bytes that it has read.
+  size_t add_missed_rows(std::string& effects, size_t max_bytes);
   /// The target may have rows with this prefix, so it gets it as garbage.
   void note_drop(std::string_view prefix);
   void note_change(std::string_view row,
@@ -61,11 +69,16 @@ private:
   bool is_ordered_;
   raft::planted_bug planted_;
   uint32_t generation_;
-  /// The prefixes of the data, its garbage and the request IDs, in order.
-  std::array<std::string, 3> sections_;
+  /// The prefixes of the heads, the elements, the expiry rows, the garbage and
+  /// the request IDs, in the order of the scan.
+  std::array<std::string, 5> sections_;
   size_t section_ = 0;
   /// The first row of the section that is not scanned.
   std::string cursor_;
+  /// Collections whose elements are not copied.
+  std::unordered_set<uint64_t> staying_;
+  /// The rest of the rows of collections that were renamed into the range.
+  std::deque<key_span> missed_;
   /// With the size of each row.
   std::map<std::string, size_t, std::less<>> changed_;
   size_t changed_bytes_ = 0;

@@ -226,6 +226,35 @@ CAF_TEST(a split under random writes equals a partition that did not split) {
   }
 }
 
+CAF_TEST(a collection that stays is not copied unless it is renamed meanwhile) {
+  constexpr int elements = 200;
+  for (int steps = 0;; ++steps) {
+    fixture x;
+    for (int i = 0; i < elements; ++i)
+      run_line(x.source, {"rpush", staying, std::to_string(i)});
+    x.fill(20);
+    for (int i = 0; i < steps; ++i)
+      x.step();
+    CAF_CHECK_EQUAL(x.target.stored.count(row_key::elements(0, 0).substr(
+                      0, row_key::kind_prefix_bytes)),
+                    0U);
+    // The range is frozen at last.
+    if (run_line(x.source, {"rename", staying, moving}).status
+        != operation_status::ok)
+      break;
+    x.step();
+    x.step();
+    auto popped
+      = run_line(x.source, {"rpop", moving}).status == operation_status::ok;
+    x.publish();
+    auto items
+      = reply_of(run_line(x.target, {"lrange", moving, "0", "-1"})).items;
+    CAF_REQUIRE_EQUAL(items.size(), size_t{elements} - (popped ? 1 : 0));
+    CAF_CHECK_EQUAL(items.at(100).text, "100");
+    CAF_CHECK_EQUAL(data_rows(x.target, 'e'), items.size());
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE(splits, fixture)
 
 CAF_TEST(neither side serves a frozen range until an epoch decides) {
