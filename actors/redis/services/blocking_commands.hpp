@@ -17,7 +17,7 @@ struct blocking_command {
   std::vector<std::string> line;
   /// The command waits out a stall (`core/base/request_hold.hpp`).
   bool is_held = false;
-  /// As in `client_op`.
+  /// As in `keyspace_scope`.
   bool may_span = false;
 };
 

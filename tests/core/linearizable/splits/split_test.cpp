@@ -313,10 +313,10 @@ CAF_TEST(a pipeline stops at a command that has moved) {
                     {{"incr", staying}, {"incr", moving}, {"incr", staying}}};
   CAF_CHECK_EQUAL(
     decode_reply(run_at(source, 3300, list).bytes).value().items.size(), 1U);
-  CAF_CHECK(reply_of(run_at(source, 0,
-                            command_list{
-                              command_mode::pipeline, {}, {{"incr", moving}}}))
-              .is_error());
+  list.commands.erase(list.commands.begin());
+  CAF_CHECK(run_at(source, 0, list).status
+            == operation_status::leaves_partition);
+  CAF_CHECK_EQUAL(reply_of(run_line(source, {"get", staying})).text, "1");
 }
 
 CAF_TEST(a pin delays the split and is refused in a frozen partition) {
