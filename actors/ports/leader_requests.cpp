@@ -3,6 +3,7 @@
 #include "covey/actors/ports/call_slots.hpp"
 
 #include <functional>
+#include <set>
 #include <utility>
 
 namespace covey {
@@ -73,7 +74,11 @@ bool fits_transaction(const pending_call& x) {
 }
 
 /// How many of the lane's calls should go as one transaction, or 0.
-size_t calls_for_transaction(const call_lane& from) {
+size_t calls_for_transaction(const keyspace_host& host, const call_lane& from) {
+  const auto* ks
+    = host.view().find_keyspace(from.calls.first()->scope.keyspace);
+  auto has_feed = ks != nullptr && ks->feed.is_on();
+  std::set<std::string_view> written;
   size_t calls = 0;
   size_t bytes = 0;
   size_t requests = 0;
@@ -84,6 +89,12 @@ size_t calls_for_transaction(const call_lane& from) {
     for (const auto& argument : x->arguments)
       bytes += argument.size();
     if (bytes > max_transaction_bytes)
+      break;
+    // A transaction has one feed record for each key, so no key may be written
+    // twice. A call that runs alone may write further keys.
+    if (has_feed && x->writes()
+        && (x->access == call_access::updates_alone
+            || !written.insert(x->key).second))
       break;
     requests += previous == nullptr || previous->target != x->target ? 1 : 0;
   }
@@ -156,7 +167,7 @@ void leader_requests::add(call_lane& from, bool may_share) {
   own.lanes.push_back(from);
   from.omits_sources = false;
   auto together = from.is_mixed && from.owner->separate_calls == 0
-                    ? calls_for_transaction(from)
+                    ? calls_for_transaction(host_, from)
                     : 0;
   from.is_transaction = together != 0;
   own.may_be_stale = !from.is_transaction;

@@ -46,8 +46,8 @@ class SingleNodeTest(SplitCase):
         self.addCleanup(waiter.join)
         wait_until(lambda: client.info("clients")["blocked_clients"], WAIT_SECONDS, "it blocks")
         self.alter("--splits", "manual")
-        with self.assertRaisesRegex(redis.ResponseError, "same slot"):
-            client.rename("string1", "b")
+        with self.assertRaisesRegex(redis.ResponseError, "dbsize cannot be part"):
+            client.pipeline().dbsize().execute()
         for options in [], ["--slot", 5000], ["--partition", 1]:
             self.done(self.split(*options))
         self.assertEqual(self.first_slots(), [0, 5000, 8192, 12288])
