@@ -103,7 +103,7 @@ class OneNodeTest(TransactionCase):
             return now - last"""
         gaps = []
         ends = [
-            self.in_background(lambda x=self.connect(), key=key: gaps.append(x.eval(script, 1, key)))
+            self.in_background(lambda x=self.connect(), k=key: gaps.append(x.eval(script, 1, k)))
             for key in ("b", "c", "d", "{a}2") * 2
         ]
         self.wait_for(gaps, 200)
