@@ -147,6 +147,9 @@ void call_exchange::take_replies(size_t partition, const operation_result& x) {
   auto has_changed = common_calls(old.replies, next.replies) < same_lines;
   // The first round may compare with the replies to an earlier attempt.
   has_met_change_ = has_met_change_ || (has_changed && rounds_ > 1);
+  // A write that came before this lock may be later than the leading date.
+  if (holds_locks_ && has_changed)
+    shares_[known_.leading].date_ms = 0;
   is_leader_behind_
     = is_leader_behind_ || has_changed || same_lines < next.lines.size();
   old = std::move(next);
